@@ -1,6 +1,6 @@
 //! The registry: one row for each model and each system.
 
-use proofmark_harness::registry::{Registry, labels};
+use proofmark_harness::registry::Registry;
 use proofmark_mapping_monitors::MonitoredTraces;
 use proofmark_mapping_raft_traces::RaftTraces;
 use proofmark_models::locks;
@@ -14,7 +14,6 @@ use proofmark_models::{
 
 /// Returns every model and every system of this repository.
 pub fn registry() -> Registry {
-    labels::add(&proofmark_models::names::renamed());
     let mut registry = Registry::new();
     for (title, script) in proofmark_models::STORIES {
         registry = registry.story(title, script);

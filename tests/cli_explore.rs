@@ -118,11 +118,7 @@ fn an_exported_page_needs_nothing_else() {
     assert_eq!((code, said.contains(&format!("{id}.html"))), (Some(0), true), "{said}");
     let page = std::fs::read_to_string(directory.path().join(format!("pages/{id}.html"))).unwrap();
     assert!(page.contains("default-src 'none'") && !page.contains("unsafe-inline"));
-    assert_eq!(
-        page.matches("<script").count() - page.matches("\\u003cscript").count(),
-        3,
-        "the labels, the data and the program"
-    );
+    assert_eq!(page.matches("<script").count() - page.matches("\\u003cscript").count(), 2, "the data and the program");
     let data = page.split("id=\"recorded\">").nth(1).and_then(|rest| rest.split("</script>").next()).unwrap();
     let recorded: Value = serde_json::from_str(data).unwrap();
     let states = recorded["path"]["states"].as_array().unwrap();

@@ -39,8 +39,8 @@ fn two_values() -> Value {
 fn the_commands_of_a_report_work_in_its_directory() {
     for (command, code) in [
         ("check two-phase-commit --mutant commit-on-majority", 12),
-        ("conform two-phase-commit --link L1 --mutant 2pc-heuristic-decision", 30),
-        ("conform two-phase-commit --link L2 --mutant 2pc-heuristic-decision", 30),
+        ("conform two-phase-commit --link refinement --mutant 2pc-heuristic-decision", 30),
+        ("conform two-phase-commit --link trace-validation --mutant 2pc-heuristic-decision", 30),
     ] {
         let here = tempfile::tempdir().unwrap();
         // Only the report leaves a machine of CI, and there the store may not even be writable.

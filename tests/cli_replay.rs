@@ -73,9 +73,8 @@ fn every_property_has_the_line_that_states_it() {
             let text = std::fs::read_to_string(&place.file).unwrap();
             let lines: Vec<_> = text.lines().collect();
             let line = place.line.map_or("", |line| lines[line - 1]);
-            // A call whose arguments are long has each on a line of its own, and `renamed!` takes up to three of them.
-            let reach = if line.contains("released = ") { 4 } else { 1 };
-            let above = place.line.map_or(&[][..], |at| &lines[(at - 1).saturating_sub(reach)..at - 1]);
+            // A call whose arguments are long has each on a line of its own.
+            let above = place.line.map_or(&[][..], |at| &lines[(at - 1).saturating_sub(1)..at - 1]);
             // A claim of each of several owners or keys has its names in a list.
             let in_list = line.trim().starts_with(['"', '[']) && line.contains(&format!("{:?}", claim.name));
             let calls =

@@ -463,7 +463,7 @@ fn histories_of_threads_stand_beside_their_model() {
     let asleep = ask("cancelled-head", Some("leave-serves-nobody"), None);
     assert_eq!((&asleep["verdict"], &asleep["diverges_at"]), (&json!("wrong"), &Value::Null), "{asleep}");
     assert_eq!(asleep["history"], json!({ "number": null, "met": 1 }), "{asleep}");
-    assert!(text(&asleep["why"]).contains("no thread sleeps for ever"), "{asleep}");
+    assert!(text(&asleep["why"]).contains("no thread blocks for ever"), "{asleep}");
     let refused = |case: &str, mutant: Option<&str>, history: u64| {
         let asked =
             json!({ "kind": "case", "system": "lock-table", "case": case, "mutant": mutant, "history": history });

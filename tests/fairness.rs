@@ -123,7 +123,8 @@ fn paxos_needs_the_fairness_that_it_states() {
         assert!(!claimed.is_empty());
         assert_eq!(claimed, failed, "{bound}, nothing owed");
     }
-    let proposer: &[&str] = &["a lone proposer gets a value chosen", "a submitted value is chosen"];
+    let proposer: &[&str] =
+        &["a lone proposer gets a value chosen", "a lone proposer gets all submitted values chosen"];
     let replica: &[&str] = &["a lagging replica catches up"];
     for (bound, dropped, expected) in [
         ("live", "BecomeLeader", proposer),
@@ -148,14 +149,14 @@ fn paxos_needs_the_fairness_that_it_states() {
 /// Every claim that something comes to pass in Raft fails if nothing is owed, and needs each kind of what it states.
 #[test]
 fn raft_needs_the_fairness_that_it_states() {
-    const ELECTED: &str = "a leader is elected";
+    const ELECTED: &str = "an unopposed, electable candidate is elected";
     const COMMITS: &str = "an entry of a stable leader commits";
     const CATCHES_UP: &str = "a lagging follower catches up";
     const LEFT: &str = "a joint configuration is left";
     const COMPLETES: &str = "a membership change completes";
     const DISK: Place = ("ci", &[("async-disk", "true")]);
     const CRASH: Place = ("ci", &[("terms", "1"), ("crashes", "1")]);
-    const STEPS_DOWN: &str = "a leader without a quorum steps down";
+    const STEPS_DOWN: &str = "a leader hears from a quorum or steps down";
     let [ci, joint, transfer, quorum, bridge]: [Place; 5] =
         ["ci", "joint", "transfer", "check-quorum-single", "bridge"].map(|bound| (bound, [].as_slice()));
     for place in [ci, joint, transfer, quorum, bridge, DISK, CRASH] {
@@ -176,7 +177,7 @@ fn raft_needs_the_fairness_that_it_states() {
         (joint, "server is answered by server", of_joint),
         (joint, "StepDown", &["a removed leader steps down"]),
         // A leader that never gives up handing over may tell the follower that alone.
-        (transfer, "server goes on", &[ELECTED, COMMITS, CATCHES_UP, "a transfer ends"]),
+        (transfer, "server goes on", &[ELECTED, COMMITS, CATCHES_UP, "a leadership transfer ends"]),
         (quorum, "CheckQuorum", &[STEPS_DOWN]),
         (bridge, "CheckQuorum", &[ELECTED, STEPS_DOWN]),
         (bridge, "Expire", &[ELECTED]),
@@ -197,9 +198,9 @@ fn the_failure_detector_needs_the_fairness_that_it_states() {
     const ACCURACY: &str = "eventual accuracy";
     const ALIVE_AGAIN: &str = "a restarted node is alive again everywhere";
     const ENDS: &str = "a suspicion ends";
-    const LEAVES: &str = "a crashed node leaves every list";
+    const LEAVES: &str = "a crashed node is removed from every member list";
     const AGREE: &str = "live nodes agree on every node";
-    const SPREADS: &str = "a death that one node knows of reaches every live node";
+    const SPREADS: &str = "gossip spreads a death until the node is removed";
     for bound in ["ci", "restart", "rejoin", "false-death", "pair"] {
         let Some((claimed, failed)) = failing::<FailureDetector>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
@@ -229,15 +230,18 @@ fn transactions_need_the_fairness_that_they_state() {
         ["ci", "replicated", "contention"].map(|bound| (bound, [].as_slice()));
     for place in [single, replicated, contention] {
         let Some((claimed, failed)) = failing::<Transactions>(place, None) else { continue };
-        assert_eq!(claimed, ["AC4", "AC5 termination", FREED, "non-blocking", ANSWERED].map(String::from).into());
+        assert_eq!(
+            claimed,
+            ["AC4 non-triviality", "AC5 termination", FREED, "non-blocking", ANSWERED].map(String::from).into()
+        );
         assert_eq!(claimed, failed, "{place:?}, nothing owed");
     }
     let decided: &[&str] = &["AC5 termination", FREED, "non-blocking"];
-    let told: &[&str] = &["AC4", "AC5 termination", FREED, "non-blocking"];
+    let told: &[&str] = &["AC4 non-triviality", "AC5 termination", FREED, "non-blocking"];
     for (place, dropped, expected) in [
-        (replicated, "Vote", &["AC4"][..]),
-        (replicated, "Commit", &["AC4"]),
-        (replicated, "Tell", &["AC4", "AC5 termination", FREED, "non-blocking", ANSWERED]),
+        (replicated, "Vote", &["AC4 non-triviality"][..]),
+        (replicated, "Commit", &["AC4 non-triviality"]),
+        (replicated, "Tell", &["AC4 non-triviality", "AC5 termination", FREED, "non-blocking", ANSWERED]),
         (replicated, "ReceiveCommit", told),
         (replicated, "ReceiveAbort", decided),
         (replicated, "TimeOut", &["AC5 termination", FREED, "non-blocking", ANSWERED]),
@@ -259,7 +263,7 @@ fn transactions_need_the_fairness_that_they_state() {
 fn the_lock_service_needs_the_fairness_that_it_states() {
     const CRASHED: &str = "a crashed holder's lock is freed";
     const RELEASED: &str = "a released lock is freed";
-    const WAITER: &str = "every waiter is granted, times out or is cancelled";
+    const WAITER: &str = "waiter 0 is granted, times out or is cancelled";
     for bound in ["queue", "watch", "faults"] {
         let Some((claimed, failed)) = failing::<LockService>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
@@ -294,7 +298,7 @@ fn sharding_needs_the_fairness_that_it_states() {
     const LEARNS: &str = "every router learns the newest view";
     const ACKNOWLEDGED: &str = "every write is acknowledged";
     const ABORTS: &str = "a handoff to a dead receiver can be aborted";
-    const GIVES_UP: &str = "an aborted handoff is given up";
+    const GIVES_UP: &str = "a receiver stops waiting for an aborted handoff";
     let [crash, disk, chain]: [Place; 3] = ["crash", "disk", "chain-crash"].map(|bound| (bound, [].as_slice()));
     for place in [crash, disk, chain] {
         let Some((claimed, failed)) = failing::<Sharding>(place, None) else { continue };
@@ -335,9 +339,9 @@ fn sharding_needs_the_fairness_that_it_states() {
 fn the_lease_lock_needs_the_fairness_that_it_states() {
     const CRASHED: &str = "a crashed holder's lock is freed";
     const RELEASED: &str = "a released lock is freed";
-    const OVER: &str = "a lease that is over is freed";
+    const OVER: &str = "an expired lease is freed";
     const DELETED: &str = "a delete that arrives frees the lock";
-    const WAITER: &str = "every waiter is granted, times out or is cancelled";
+    const WAITER: &str = "waiter 0 is granted, times out or is cancelled";
     for bound in ["crash", "paused", "watchdog", "fenced-restart", "redlock-paused"] {
         let Some((claimed, failed)) = failing::<LeaseLock>((bound, &[]), None) else { continue };
         assert!(!claimed.is_empty());
@@ -365,7 +369,7 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
 /// states.
 #[test]
 fn paxos_commit_needs_the_fairness_that_it_states() {
-    let all = ["AC4", "AC5 termination", "non-blocking"];
+    let all = ["AC4 non-triviality", "AC5 termination", "non-blocking"];
     let Some((claimed, failed)) = failing::<PaxosCommit>(("ci", &[]), None) else { return };
     assert_eq!(claimed, all.map(String::from).into());
     assert_eq!(claimed, failed, "nothing owed");

@@ -23,7 +23,8 @@ fn samples() -> (tempfile::TempDir, Vec<String>) {
     std::fs::write(here.path().join("script.behaviour"), SCRIPT).unwrap();
     let bug = ["check", "consensus", "--mutant", "drop-nothing-chosen", "--itf", ".", "--format", "json"];
     assert_eq!(run(here.path(), &bug).0, 12);
-    let record = ["conform", "two-phase-commit", "--link", "L2", "--seed", "7", "--record", "trace.jsonl"];
+    let record =
+        ["conform", "two-phase-commit", "--link", "trace-validation", "--seed", "7", "--record", "trace.jsonl"];
     assert_eq!(run(here.path(), &record).0, 0);
     let kept = here.path().join(".proofmark/counterexamples");
     let mut files = std::fs::read_dir(kept).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap());
@@ -113,7 +114,10 @@ fn no_file_is_lost() {
     let (here, _) = samples();
     let at = |name: &str| here.path().join(name);
     let record = |file: &str| {
-        run(here.path(), &["conform", "two-phase-commit", "--link", "L2", "--seed", "8", "--record", file])
+        run(
+            here.path(),
+            &["conform", "two-phase-commit", "--link", "trace-validation", "--seed", "8", "--record", file],
+        )
     };
     let (code, _, told) = record("script.behaviour");
     assert!(code == 2 && told.contains("script.behaviour exists and is not a trace; name another file"), "{told}");

@@ -35,7 +35,8 @@ fn cutting_the_logs_of_raft_changes_no_verdict() {
     for bound in ["conflicts", "async-log", "window-messages", "snapshots", "members-two"] {
         assert!(matches!(refines(Some(bound), None), Finding::Holds), "{bound}");
     }
-    let mutants: Vec<_> = cluster.mutants.iter().filter(|mutant| mutant.evidence(Link::L1) == [REFINES]).collect();
+    let mutants: Vec<_> =
+        cluster.mutants.iter().filter(|mutant| mutant.evidence(Link::Refinement) == [REFINES]).collect();
     assert!(!mutants.is_empty());
     for mutant in mutants {
         assert!(matches!(refines(None, Some(mutant.name)), Finding::Violated(_)), "{}", mutant.name);
@@ -156,7 +157,7 @@ fn a_trace_is_replayed_on_the_code() {
     changed[answer] = changed[answer].replace("\"granted\":true", "\"granted\":false");
     let found = with(changed).unwrap();
     assert_eq!(found.verdict, ConformVerdict::Diverged);
-    assert_eq!(found.divergence.unwrap().evidence, "the code repeats what it did");
+    assert_eq!(found.divergence.unwrap().evidence, "the code is deterministic");
 
     let mut shorter = events.to_vec();
     shorter.remove(answer);
@@ -171,7 +172,7 @@ fn a_divergence_of_a_run_is_kept_in_few_steps() {
     let registry = registry();
     let raft = registry.find_system("raft").unwrap();
     let plan = Plan { mutant: Some("raft-vote-reset-same-term"), shrink: true, ..plan() };
-    let (found, kept) = raft.links.simulate(&plan, &[Link::L2], &()).unwrap().remove(0);
+    let (found, kept) = raft.links.simulate(&plan, &[Link::TraceValidation], &()).unwrap().remove(0);
     let (id, kept) = kept.unwrap();
     assert_eq!(found.divergence.unwrap().id, id);
     assert!(kept.steps.len() < 10, "{} steps", kept.steps.len());
@@ -187,9 +188,12 @@ fn a_guided_search_finds_a_rare_bug_and_raises_no_false_alarm() {
     let raft = &registry.find_system("raft").unwrap().links;
     let plan = Plan { mutant: Some("snapshot-without-configuration"), seeds: 0..40, ..plan() };
     let diverges = |results: Vec<(Conformance, _)>| results.iter().any(|(found, _)| found.divergence.is_some());
-    assert!(diverges(raft.simulate_guided(&plan, &[Link::L2], &()).unwrap()));
-    assert!(!diverges(raft.simulate(&plan, &[Link::L2], &()).unwrap()));
-    assert!(!diverges(raft.simulate_guided(&Plan { mutant: None, ..plan }, &[Link::L2, Link::L5], &()).unwrap()));
+    assert!(diverges(raft.simulate_guided(&plan, &[Link::TraceValidation], &()).unwrap()));
+    assert!(!diverges(raft.simulate(&plan, &[Link::TraceValidation], &()).unwrap()));
+    assert!(!diverges(
+        raft.simulate_guided(&Plan { mutant: None, ..plan }, &[Link::TraceValidation, Link::ClientHistories], &())
+            .unwrap()
+    ));
 }
 
 /// The sum of the lines' hashes takes any order; an effect that stands before its cause is found all the same.

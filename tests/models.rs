@@ -6,7 +6,6 @@ use crate::scope;
 use proofmark::registry;
 use proofmark_harness::check::{Engine, Options};
 use proofmark_harness::registry::ModelEntry;
-use proofmark_harness::registry::labels::label;
 use proofmark_harness::verdict::{Judgement, Verdict};
 use proofmark_vocabulary::{Bound, Counts, Profile};
 use std::collections::BTreeSet;
@@ -24,19 +23,6 @@ fn check(row: &ModelEntry, bound: &str, set: &[(&str, &str)], options: &Options)
     let set: Vec<_> = set.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
     let case = row.case(Some(bound), &set, None).expect("the bound and its constants exist");
     case.check(options, &()).expect("the options fit")
-}
-
-/// Labels apply to the whole program, so the models that share a released name must agree on its printed name.
-#[test]
-fn a_renamed_property_has_one_printed_name() {
-    let _registry = registry();
-    for (released, printed) in proofmark_models::names::renamed() {
-        assert_eq!(label(released), printed);
-    }
-
-    // The linker keeps the declarations of both models and mappings.
-    assert_eq!(label("chosen is stable"), "a chosen value never changes");
-    assert_eq!(label("who waits has a timer"), "every waiter has a timer");
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn options_that_do_not_apply_are_refused() {
     let here = tempdir().unwrap();
     for (arguments, message) in [
         ("--quiet kv get a", "`kv` must be the first argument"),
-        ("conform kv --link L1", "kv has no refinement"),
+        ("conform kv --link refinement", "kv has no refinement"),
         ("conform kv --set nodes=5", "neither --set nor --record"),
         ("conform kv --guided", "a service does not take --guided"),
         ("mutants --guided two-phase-commit", "no system with a guided search is named"),
@@ -75,13 +75,13 @@ fn a_seed_determines_the_recording_of_a_violation() {
 #[test]
 fn a_simulated_failure_has_its_rule_a_shrunk_plan_and_a_command_that_repeats_it() {
     let here = tempdir().unwrap();
-    let output = run(here.path(), "conform kv --mutant reads-locally --link L5", 12);
+    let output = run(here.path(), "conform kv --mutant reads-locally --link client-histories", 12);
     let (_, report) = output.split_once("violated: operations are linearizable").unwrap();
     let (_, plan) = report.split_once("shrunk to ").unwrap();
     let counts: Vec<u32> = plan.lines().next().unwrap().split(' ').filter_map(|word| word.parse().ok()).collect();
     // This run needs a fault that leaves a node behind.
     assert!((1..counts[1] / 2).contains(&counts[0]), "{output}");
-    assert!(plan.contains("leader") && plan.contains("/shrunk-L5"), "{output}");
+    assert!(plan.contains("leader") && plan.contains("/shrunk-client-histories"), "{output}");
     let (_, command) = plan.trim_end().split_once("reproduce: proofmark ").unwrap();
     assert!(run(here.path(), command, 12).ends_with(report));
 }
@@ -90,8 +90,8 @@ fn a_simulated_failure_has_its_rule_a_shrunk_plan_and_a_command_that_repeats_it(
 fn trace_validation_finds_a_bug_of_paxos_that_clients_do_not_see() {
     let here = tempdir().unwrap();
     let arguments = |link| format!("conform kv --mutant stale-round-counted-on-paxos --seed 0 --link {link}");
-    assert!(run(here.path(), &arguments("L5"), 0).contains("kv.simulator on paxos"));
-    assert!(run(here.path(), &arguments("L2"), 30).contains("quorum-confirmed"));
+    assert!(run(here.path(), &arguments("client-histories"), 0).contains("kv.simulator on paxos"));
+    assert!(run(here.path(), &arguments("trace-validation"), 30).contains("quorum-confirmed"));
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -174,7 +174,8 @@ mod processes {
     #[test]
     fn the_trace_of_a_divergence_can_be_checked_again() {
         let here = tempdir().unwrap();
-        let output = run(here.path(), "conform kv --mutant late-sync --link L2 --seed 5 --format json", 30);
+        let output =
+            run(here.path(), "conform kv --mutant late-sync --link trace-validation --seed 5 --format json", 30);
         assert_eq!(serde_json::from_str::<Value>(&output).unwrap()["divergence"]["evidence"], "vote-synced");
         run(here.path(), "trace raft .proofmark/recordings/kv.processes-5/trace.jsonl", 30);
     }

@@ -89,7 +89,3 @@ pub mod internal {
 #[cfg(feature = "mimalloc")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{counterexample_file as saved, source_location as place, state_space as walk, verdict as judgement};

@@ -3,6 +3,7 @@
 mod comparison;
 pub mod counterexample_file;
 mod outcome;
+mod renamed_properties;
 pub mod source_location;
 pub mod steps_text;
 mod traversal;

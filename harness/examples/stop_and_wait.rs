@@ -281,14 +281,18 @@ impl Protocol for Cluster {
             name: "delivers-again",
             bug: Bug::DeliversAgain,
             bound: "ci",
-            expected: &[(Link::L5, IN_ORDER)],
+            expected: &[(Link::ClientHistories, IN_ORDER)],
             lesson: "a message that arrives again is no new one",
         },
         CodeMutant {
             name: "gives-up",
             bug: Bug::GivesUp,
             bound: "ci",
-            expected: &[(Link::L1, TAKES_ALL), (Link::L3, "Resend"), (Link::L5, ARRIVES)],
+            expected: &[
+                (Link::Refinement, TAKES_ALL),
+                (Link::ModelDrivenTests, "Resend"),
+                (Link::ClientHistories, ARRIVES),
+            ],
             lesson: "what can be lost once can be lost twice",
         },
     ];

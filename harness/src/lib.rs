@@ -40,13 +40,7 @@ pub mod check {
 
 /// The models and systems that a command line offers.
 pub mod registry {
-    pub use proofmark_registry::{
-        Case, Claim, InputError, ModelEntry, MutantEntry, Registry, Subject, SystemEntry, labels,
-    };
-
-    // Former names, which released programs use.
-    #[doc(hidden)]
-    pub use self::{ModelEntry as Row, MutantEntry as MutantRow, SystemEntry as SystemRow};
+    pub use proofmark_registry::{Case, Claim, InputError, ModelEntry, MutantEntry, Registry, Subject, SystemEntry};
 }
 
 /// The tutorial's example compiles.
@@ -63,11 +57,3 @@ struct OwnModel;
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/how-to/actors.md")]
 struct ActorModels;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::alignment as beside;
-#[doc(hidden)]
-pub use self::external_trace as outside;
-#[doc(hidden)]
-pub use self::{source_location as place, verdict as judgement};

@@ -203,7 +203,7 @@ fn conform_system(system: &SystemEntry) {
 
     let plan = Plan { seeds: 0..SEEDS, shrink: true, ..Plan::default() };
     let mut links = system.links.offered();
-    links.retain(|link| matches!(link, Link::L2 | Link::L5));
+    links.retain(|link| matches!(link, Link::TraceValidation | Link::ClientHistories));
     let of_runs = in_turn(name, || system.links.simulate(&plan, &links, &()));
     for result in &of_runs {
         let (found, _) = result;
@@ -297,7 +297,6 @@ fn accept_link((found, kept): &LinkResult, next: &str) {
     if *verdict == ConformVerdict::Ok {
         return;
     }
-    let link = format::link(*link);
     let Some(divergence) = divergence else {
         let mut text = format!("{system} is {} in {link}\n", format::conformance(*verdict));
         if !unwitnessed.is_empty() {

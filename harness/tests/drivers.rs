@@ -191,7 +191,7 @@ fn every_format_has_the_coverage_the_reservations_and_the_reason() {
 #[test]
 fn json_has_the_fields_of_a_link_and_those_of_the_driver() {
     let project = Project::new();
-    let sound = project.json("fixed", "conform --all --link L3 --seed 5 --threads 1 --exact", 0);
+    let sound = project.json("fixed", "conform --all --link model-driven-tests --seed 5 --threads 1 --exact", 0);
     assert_eq!([&sound["system"], &sound["link"], &sound["verdict"]], ["counter", "L3", "ok"]);
     assert_eq!(["taken", "transitions", "seed"].map(|field| &sound["driver"][field]), [7, 7, 5]);
 
@@ -215,9 +215,15 @@ fn the_model_has_the_name_of_its_driver() {
 #[test]
 fn options_without_effect_are_refused_before_anything_runs() {
     let project = Project::new();
-    for option in
-        ["--link L1", "--set a=1", "--mutant m", "--record r --seed 1", "--guided", "--seeds 200", "--duration 1s"]
-    {
+    for option in [
+        "--link refinement",
+        "--set a=1",
+        "--mutant m",
+        "--record r --seed 1",
+        "--guided",
+        "--seeds 200",
+        "--duration 1s",
+    ] {
         for selection in ["counter", "--all"] {
             let output = project.run("broken", &format!("conform {selection} {option}"), 2);
             assert_contains(&output, &[option.split(' ').next().unwrap()]);

@@ -297,7 +297,10 @@ fn a_link_that_the_system_lacks_is_refused() {
     // The command line installs handlers for the whole process, so it runs in a child that has only this test.
     if let Ok(systems) = env::var("SYSTEMS_TO_CONFORM") {
         let registry = Registry::new().protocol::<Unnumbered<false>>();
-        assert_eq!(main_with_arguments(registry, &["toy", "conform", &systems, "--link", "L5"]), ExitCode::from(2));
+        assert_eq!(
+            main_with_arguments(registry, &["toy", "conform", &systems, "--link", "client-histories"]),
+            ExitCode::from(2)
+        );
         return;
     }
     for (systems, error) in [("unnumbered", "unnumbered has no"), ("--all", "no system has")] {
@@ -334,7 +337,7 @@ fn a_failed_history_comes_with_its_events_and_its_seed() {
 fn a_divergence_with_numbered_requests_comes_with_a_shortened_run() {
     let system = proofmark_harness::steps::links_of::<stores_old_version::link::PrimaryBackup>();
     let plan = Plan { seeds: 0..200, shrink: true, ..Plan::default() };
-    let (found, _) = system.simulate(&plan, &[Link::L2], &()).unwrap().remove(0);
+    let (found, _) = system.simulate(&plan, &[Link::TraceValidation], &()).unwrap().remove(0);
     let lines = system.failed_run(&plan, &found).unwrap();
     assert!(lines.len() < found.divergence.unwrap().events / 2, "{lines:#?}");
     assert!(lines.last().unwrap().contains("node 1 receives from 0: Update"), "{lines:#?}");

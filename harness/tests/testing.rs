@@ -203,7 +203,7 @@ fn a_bug_in_the_code_is_shown_with_its_steps() {
 
     let (simulated, _) = failure(|| testing::conform::<Broken<true>>());
     assert!(
-        simulated.starts_with("broken-mutex violates `clients see one object` in client histories, at seed 0:\n"),
+        simulated.starts_with("broken-mutex violates `the history is linearizable` in client histories, at seed 0:\n"),
         "{simulated}"
     );
     assert!(simulated.contains("\n  2  a client asks node 0: Request { client: 0, operation: Lock }\n"), "{simulated}");

@@ -53,8 +53,6 @@ pub use proofmark_model_distributed_transactions as transactions;
 pub use proofmark_model_failover as failover;
 pub use proofmark_model_failure_detector as failure_detector;
 pub use proofmark_model_multi_paxos as multi_paxos;
-#[doc(hidden)]
-pub use proofmark_model_parts::names;
 pub use proofmark_model_parts::{Few, Map, Small, Word};
 pub use proofmark_model_paxos as paxos;
 pub use proofmark_model_paxos_commit as paxos_commit;

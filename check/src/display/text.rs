@@ -98,7 +98,7 @@ pub fn prose(sentence: &str) -> String {
     sentence.chars().map(quote).collect()
 }
 
-/// Several names in a sentence: `L1, L2 and L3`.
+/// Several names in a sentence: `Ann, Bob and Cy`.
 pub fn all_of(names: &[impl AsRef<str>]) -> String {
     match names {
         [] => String::new(),
@@ -163,7 +163,7 @@ mod tests {
         assert_eq!([0, 5 << 20, 300 << 20, 3 << 30].map(bytes), ["not measured", "5.0 MiB", "300 MiB", "3.0 GiB"]);
         assert_eq!([0.0, 2.9e-6, 0.03].map(probability), ["0", "2.9 × 10⁻⁶", "3.0 %"]);
         assert_eq!([plural(1, "model", "models"), plural(0, "model", "models")], ["1 model", "0 models"]);
-        assert_eq!(all_of(&["L1", "L2", "L3"]), "L1, L2 and L3");
+        assert_eq!(all_of(&["Ann", "Bob", "Cy"]), "Ann, Bob and Cy");
         assert_eq!(median(&[]), None);
         assert_eq!([median(&[9, 1, 4]), median(&[4, 1])].map(Option::unwrap), ["4", "2.5"]);
     }

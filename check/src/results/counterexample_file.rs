@@ -1,5 +1,7 @@
 //! The file format of a counterexample, with everything that is needed to replay it, and its ID.
 
+pub use super::renamed_properties::current_name;
+
 use super::outcome::{Counterexample, Step};
 use super::verdict::{CheckRequest, Judgement};
 use proofmark_vocabulary::Value;

@@ -320,7 +320,3 @@ pub fn violation_code(kind: &str) -> u8 {
         _ => 13,
     }
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::CheckRequest as Asked;

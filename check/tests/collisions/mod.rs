@@ -10,7 +10,7 @@ mod timers;
 use models::{Graph, Text};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
-use proofmark_check::walk::{Space, Walk};
+use proofmark_check::state_space::{Space, Walk};
 use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Settings, check_with};
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};

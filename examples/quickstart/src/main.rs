@@ -9,7 +9,7 @@
 mod stories;
 
 use proofmark_harness::cli;
-use proofmark_harness::registry::{Registry, labels};
+use proofmark_harness::registry::Registry;
 use quickstart::registry;
 use std::process::ExitCode;
 
@@ -17,7 +17,6 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    labels::add(&proofmark_model_parts::names::renamed());
     match std::env::args_os().nth(1) {
         Some(command) if command == "explore" => return explore(),
         Some(_) => return cli::main(with_stories(registry())),

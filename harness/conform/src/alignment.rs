@@ -219,11 +219,3 @@ impl AlignedRun {
 /// Names of the fields for the call and for the response.
 const CALL: &str = "call";
 const ANSWER: &str = "answer";
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{
-    AlignedEvent as BesideEvent, AlignedInstance as BesideInstance, AlignedRun as Beside,
-    AlignmentVerdict as BesideVerdict, HistoryEvent as Told, align_history as of_history,
-    unaligned_history as of_moments,
-};

@@ -555,7 +555,3 @@ impl<S: System> Describe for Cluster<S> {
 
 /// The kinds of event.
 pub(crate) const EVENTS: &[&str] = &["Receive", "Request", "Fire", "Crash", "Restart", "Torn"];
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::RequestFilter as Possible;

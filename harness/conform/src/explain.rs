@@ -218,10 +218,6 @@ where
     }
 }
 
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{StatePredicate as Look, TakenStep as Taken};
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -178,7 +178,3 @@ impl Source<'_> {
 
 /// Number of events that are told before one that is not explained.
 const BEFORE: usize = 8;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::TraceResult as Followed;

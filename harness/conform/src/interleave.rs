@@ -265,10 +265,3 @@ const HISTORY: &str = "--history=";
 const WRONG: &str = "wrong";
 /// The first digits of pi and of e, in hexadecimal.
 const SEEDS: [u64; 2] = [0x243f_6a88_85a3_08d3, 0xb7e1_5162_8aed_2a6a];
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{
-    HistoryError as NoHistory, HistorySelector as Wanted, NO_ABORT as LIVES, NO_DEADLOCK as AWAKE, PanicKind as Found,
-    RecordedHistory as ShownHistory,
-};

@@ -41,9 +41,3 @@ pub mod internal {
     pub use crate::service_entry::{Plan, ServiceEntry, Suite};
     pub use crate::system_entry::SystemEntry;
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::alignment as beside;
-#[doc(hidden)]
-pub use self::external_trace as outside;

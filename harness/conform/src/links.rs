@@ -156,13 +156,13 @@ pub(crate) type SpecOf<S> = <<S as Linked>::Mapping as Mapping>::Spec;
 pub type ModelBug<S> = <<<S as Linked>::Mapping as Mapping>::Spec as Catalogued>::Bug;
 
 /// The claim that trace validation makes of a run.
-pub const EXPLAINED: &str = "the model explains every event";
+pub const EXPLAINED: &str = "the model allows every event";
 /// The claim that the check of client histories makes of a run.
-pub const LINEARIZABLE: &str = "clients see one object";
+pub const LINEARIZABLE: &str = "the history is linearizable";
 
 /// The claim that the check of client histories makes of a run's end: the system becomes quiescent after the last fault
 /// and request.
-pub const QUIESCENCE: &str = "the system comes to rest";
+pub const QUIESCENCE: &str = "the system becomes quiescent";
 
 /// Returns the properties of single runs. A simulated system adds them to its own claims.
 pub fn claims<S: Linked>(system: &S) -> Vec<Temporal<Cluster<S>>> {
@@ -278,7 +278,7 @@ pub(crate) struct Failure {
 /// Checks that the history is linearizable.
 fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Result<(), Failure> {
     let failure = |why: String, certain| Failure {
-        link: Link::L5,
+        link: Link::ClientHistories,
         evidence: LINEARIZABLE.to_owned(),
         at: None,
         event: None,
@@ -321,7 +321,7 @@ pub(crate) fn why_not_linearizable<O: Debug, R: Debug>(stuck: &Stuck, history: &
 /// Whether the model explains a trace.
 fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) -> Result<TraceCoverage, Failure> {
     trace::validate(mapping, &observation.lines, &BTreeMap::new()).map_err(|mismatch| Failure {
-        link: Link::L2,
+        link: Link::TraceValidation,
         evidence: mismatch.evidence.clone(),
         at: Some(mismatch.at),
         event: Some(mismatch.event.clone()),
@@ -332,7 +332,3 @@ fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) ->
 
 /// Maximum number of configurations in a linearizability check.
 pub(crate) const BUDGET: u64 = 1_000_000;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{GuardMutation as Wrong, LinkResult as Linkage, QUIESCENCE as AT_REST};

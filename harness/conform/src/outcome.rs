@@ -173,7 +173,7 @@ impl Conformance {
             unwitnessed,
             divergence,
             seconds: judgements.iter().map(|judgement| judgement.seconds).sum(),
-            ..Self::new(system, Link::L1, judgements.len(), steps)
+            ..Self::new(system, Link::Refinement, judgements.len(), steps)
         }
     }
 }
@@ -208,7 +208,7 @@ impl Conformance {
             }
         });
         let interleavings = cases.iter().map(|case| case.interleavings).sum();
-        let empty = Self::new(system, Link::L6, cases.len(), interleavings);
+        let empty = Self::new(system, Link::Interleavings, cases.len(), interleavings);
         Self { mutant: mutant.map(ToOwned::to_owned), verdict, cases, divergence, seconds, ..empty }
     }
 }
@@ -251,12 +251,4 @@ fn first_violation(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Opt
         events: kept.behaviour.steps.len() - 1,
         drawing: None,
     })
-}
-
-// Former names, which released programs use.
-#[doc(hidden)]
-impl Conformance {
-    pub fn begun(system: &str, link: Link, runs: usize, steps: u64) -> Self {
-        Self::new(system, link, runs, steps)
-    }
 }

@@ -202,14 +202,3 @@ fn json(part: &(impl Serialize + Debug + ?Sized)) -> String {
 
 /// Time from the end of faults to the end of a run that ends early.
 const EARLY_END: Duration = Duration::from_millis(500);
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{FaultCounts as Fired, RecurringFault as Spell, SimEvent as Happening, SimRng as Dice};
-
-#[doc(hidden)]
-impl SimRng {
-    pub fn place(&mut self, length: usize) -> Option<usize> {
-        self.index(length)
-    }
-}

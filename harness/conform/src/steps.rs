@@ -221,8 +221,4 @@ pub type MessageOf<P> = <<P as Protocol>::Core as Core>::Message;
 /// The name of the property that the code can take every step that the model allows.
 pub const TAKES_ALL: &str = "the code can take every step of the model";
 /// The name of the property that every step of the code is one of the model's.
-pub const REFINES: &str = "every step is one of the model";
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{FAULT_FREE_PERIOD as CALM, NO_MESSAGE_STORM as ENDLESS, ObservedEvent as Seen};
+pub const REFINES: &str = "the code refines the model";

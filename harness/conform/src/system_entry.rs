@@ -43,7 +43,7 @@ impl SystemEntry {
 
     /// The links that it has, in order.
     pub fn own_links(&self) -> Vec<Link> {
-        let of_cases = self.interleavings.map(|_| Link::L6);
+        let of_cases = self.interleavings.map(|_| Link::Interleavings);
         self.links.offered().into_iter().chain(of_cases).collect()
     }
 
@@ -75,6 +75,6 @@ fn cluster_entry<B: Copy + Send + Sync + 'static>(
         lesson: mutant.lesson,
     });
     (entry.constants, entry.bounds, entry.mutants) = (constants, bounds, planted.collect());
-    entry.target = (system, Link::L1);
+    entry.target = (system, Link::Refinement);
     entry
 }

@@ -234,9 +234,3 @@ fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
     }
     hex(&sum)
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{
-    AllowedState as Allowed, ExplainedEvent as Explained, TraceCoverage as Validated, TraceMismatch as Strayed,
-};

@@ -16,7 +16,7 @@ fn the_model_and_the_code_are_sound() {
     }
     let [system] = registry.systems() else { panic!("one system") };
     let plan = Plan { seeds: 0..200, ..Plan::default() };
-    let mut links = system.links.simulate(&plan, &[Link::L2, Link::L5], &()).unwrap();
+    let mut links = system.links.simulate(&plan, &[Link::TraceValidation, Link::ClientHistories], &()).unwrap();
     links.push(system.links.drive(&plan, &()).unwrap());
     for (found, _) in links {
         assert_eq!(found.verdict, ConformVerdict::Ok, "{}: {:?} {:?}", found.link, found.divergence, found.unwitnessed);

@@ -119,7 +119,3 @@ fn split_steps(
     }
     comparison.only_there = there;
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::Comparison as Compared;

@@ -9,7 +9,6 @@ use proofmark_check::panics;
 use proofmark_check::state_space::{Breadth, StateId, Walk};
 use proofmark_registry::internal::file_text;
 use proofmark_registry::internal::unchecked::Unchecked;
-use proofmark_registry::labels::{self, label};
 use proofmark_registry::store::Saved;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,13 +85,12 @@ pub(crate) fn page_with_file(
     file: Option<FailureFile>,
 ) -> Result<String, String> {
     let title = match &shown {
-        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, label(&shown.property)),
-        PageContent::Path { property: Some(property), .. } => format!("{}: {}", open.view.model, label(property)),
+        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, &shown.property),
+        PageContent::Path { property: Some(property), .. } => format!("{}: {}", open.view.model, property),
         PageContent::Start | PageContent::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
     };
     let recorded = Recorded { file, ..record(models, open, shown) };
-    let page = proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))?;
-    Ok(with_labels(&page))
+    proofmark_export::page(&title, &recorded).map_err(|error| format!("cannot write the page: {error}"))
 }
 
 /// Returns the page of a failed run, which also holds the failure's file.
@@ -110,12 +108,6 @@ pub fn failed_run_page(run: &RunView, id: &str, saved: &Saved) -> Result<String,
 pub fn unchecked_run(name: &str, unchecked: &Unchecked) -> RunView {
     let model = &unchecked.saved.model;
     RunView { verdict: "unchecked", ..RunView::new(model, model, name.to_owned(), None, unchecked.run()) }
-}
-
-/// Writes the labels of properties into a page, where `page/src/labels.ts` reads them.
-pub(crate) fn with_labels(page: &str) -> String {
-    let json = serde_json::json!(labels::all()).to_string().replace('<', "\\u003c");
-    page.replacen("</head>", &format!("<script type=\"application/json\" id=\"labels\">{json}</script>\n</head>"), 1)
 }
 
 fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorded {
@@ -186,7 +178,3 @@ const MAX_DRAWINGS: usize = 100;
 const MAX_DISABLED: usize = 60;
 /// States whose actions are learnt for that.
 const SAMPLED_STATES: usize = 500;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::PageContent as Shown;

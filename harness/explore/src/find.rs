@@ -202,7 +202,3 @@ impl Search {
 
 /// Number of states that the breadth-first search finds before random walks get a turn.
 const STATES_PER_ROUND: usize = 5_000;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::SearchResult as Found;

@@ -1,5 +1,7 @@
 //! The web explorer, in which users step through the states of a model.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A [`Walk`] is a type-erased model whose states are explored on demand. [`ExplorerState`] holds the loaded models,
 //! and answers requests with the types of [`view`]. The module `server` serves it over HTTP, together with the page.
 //!
@@ -130,7 +132,3 @@ pub(crate) fn known(walk: &dyn Walk, name: &str) -> Result<StateId, RequestError
 
 /// Maximum number of states that are kept for one case. Large states need several gigabytes at this limit.
 const MAX_STATES: usize = 4_000_000;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{ExplorerState as Desk, RequestError as Refused, WalkGuard as Leased, loaded as open, state as desk};

@@ -5,7 +5,6 @@ use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Details, Progress, Watch};
 use proofmark_registry::Case;
-use proofmark_registry::labels::{self, label};
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -211,24 +210,21 @@ fn words(judgement: &Judgement) -> String {
     match verdict {
         Verdict::Ok => {
             let expected = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Expected);
-            let expected: Vec<_> = expected.map(|property| format!("`{}`", label(&property.name))).collect();
+            let expected: Vec<_> = expected.map(|property| format!("`{}`", &property.name)).collect();
             let but = match expected.as_slice() {
                 [] => String::new(),
                 expected => format!(", except the expected failures: {}", expected.join(", ")),
             };
             format!("every property holds in all {states} of the bound `{bound}`{but}")
         }
-        Verdict::Vacuous => format!(
-            "all {states} of `{bound}` were explored, but {}",
-            labels::in_sentence(&judgement.vacuities.join("; "))
-        ),
+        Verdict::Vacuous => format!("all {states} of `{bound}` were explored, but {}", &judgement.vacuities.join("; ")),
         Verdict::Incomplete => {
             let cut = judgement.cut.as_deref().unwrap_or("the search stopped early");
             format!("incomplete: {cut}; no violation in {states} of `{bound}`")
         }
         Verdict::Violated => {
             let failed = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
-            let names: Vec<_> = failed.map(|property| format!("`{}`", label(&property.name))).collect();
+            let names: Vec<_> = failed.map(|property| format!("`{}`", &property.name)).collect();
             let rest = judgement.cut.as_ref().map_or_else(String::new, |cut| format!("; incomplete: {cut}"));
             format!("violated at `{bound}`: {}, in {states}{rest}", names.join(", "))
         }
@@ -237,14 +233,3 @@ fn words(judgement: &Judgement) -> String {
 
 /// Interval between progress reports.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(100);
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::LiveCheck as Live;
-
-#[doc(hidden)]
-impl LiveCheck {
-    pub fn told(&self) -> watch::Receiver<CheckView> {
-        self.subscribe()
-    }
-}

@@ -12,14 +12,13 @@ pub(crate) use progress::Past;
 #[cfg(feature = "light-server")]
 use super::live::LiveCheck;
 use super::view::{
-    AskedExport, AskedPath, AskedWalk, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
+    AskedExport, AskedPath, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
     PicturedState, StateView, StepView, TruthView, name_of,
 };
 use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
 use proofmark_check::state_space::{Edge, StateId, Walk};
 use proofmark_registry::internal::driver;
-use proofmark_registry::labels;
 use proofmark_registry::store::{self, Saved};
 use proofmark_registry::{Case, InputError};
 use proofmark_vocabulary::Value;
@@ -236,8 +235,7 @@ impl LoadedModel {
     pub(super) fn saved(&self, request: &AskedExport, path: PathView) -> Result<Saved, RequestError> {
         let claims = self.case.subject.claims();
         let claim = request.property.as_ref().map(|name| {
-            let meant = labels::resolve(name, claims.iter().map(|claim| claim.name));
-            claims.iter().find(|claim| Some(claim.name) == meant).ok_or_else(|| {
+            claims.iter().find(|claim| claim.name == name).ok_or_else(|| {
                 RequestError::from(InputError::unknown("property", name, claims.iter().map(|claim| claim.name)))
             })
         });
@@ -316,14 +314,3 @@ pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Ed
 const MAX_STEPS: usize = 10_000;
 /// Number of states whose actions are collected in order to list the disabled ones.
 const SAMPLED_STATES: usize = 5_000;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::LoadedModel as Open;
-
-#[doc(hidden)]
-impl LoadedModel {
-    pub fn wander(&self, request: &AskedWalk) -> Result<PathView, RequestError> {
-        self.random_walk(request)
-    }
-}

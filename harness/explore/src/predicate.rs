@@ -17,7 +17,6 @@ use expression::Expression;
 use proofmark_check::state_space::{Edge, StateId, Truth, Walk};
 use proofmark_check::state_text::{is_of_actors, with_names};
 use proofmark_registry::InputError;
-use proofmark_registry::labels::label;
 use proofmark_vocabulary::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -98,8 +97,7 @@ impl Predicate {
 
     fn refuse_unknown_properties(&self, walk: &dyn Walk) -> Result<(), RequestError> {
         let Some(&first) = walk.initial().first().filter(|_| !self.names.properties.is_empty()) else { return Ok(()) };
-        let keys = |truth: &Truth| [key_of(truth.claim, truth), key_of(label(truth.claim), truth)];
-        let known: BTreeSet<_> = walk.truths(first).iter().flat_map(keys).collect();
+        let known: BTreeSet<_> = walk.truths(first).iter().map(key_of).collect();
         match self.names.properties.difference(&known).next() {
             Some(unknown) => {
                 let known = known.iter().map(String::as_str);
@@ -127,10 +125,7 @@ impl Predicate {
         }
         if self.uses("properties") {
             let truths = walk.truths(id);
-            // Names come last, so that they replace equal labels.
-            let by_label = truths.iter().map(|truth| (label(truth.claim), truth));
-            let entries = by_label.chain(truths.iter().map(|truth| (truth.claim, truth)));
-            let entries = entries.map(|(name, truth)| (Key::from(key_of(name, truth)), cel::Value::Bool(truth.holds)));
+            let entries = truths.iter().map(|truth| (Key::from(key_of(truth)), cel::Value::Bool(truth.holds)));
             variables.insert("properties".to_owned(), map(entries.collect()));
         }
         if self.asks_action() {
@@ -186,7 +181,8 @@ impl Predicate {
 }
 
 /// Returns the key of a claim's predicate in `properties`.
-fn key_of(name: &str, truth: &Truth) -> String {
+fn key_of(truth: &Truth) -> String {
+    let name = truth.claim;
     match truth.predicate {
         "state" => name.to_owned(),
         part => format!("{name}: {part}"),

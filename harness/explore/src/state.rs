@@ -296,18 +296,3 @@ fn words(case: &Case) -> String {
 
 /// Maximum number of loaded models. Each keeps its explored states.
 const MAX_OPEN: usize = 8;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::ExplorerState as Desk;
-
-#[doc(hidden)]
-impl ExplorerState {
-    pub fn offer(&self, id: String, saved: Saved) {
-        self.add_counterexample(id, saved);
-    }
-
-    pub fn kept(&self) -> crate::view::KeptView {
-        self.stored_counterexamples()
-    }
-}

@@ -69,7 +69,3 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError
         Pin::Blind(why) => Ok(PinnedResult::Blind(why)),
     }
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::PinnedResult as Pinned;

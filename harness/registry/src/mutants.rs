@@ -109,7 +109,7 @@ pub fn judge(
 ) -> Result<Option<MutantResult>, String> {
     let started = Instant::now();
     let evidence = mutant.evidence(entry.target.1);
-    let options = &Options { symmetry: entry.target.1 == Link::L1 && case.takes_symmetry(), ..options.clone() };
+    let options = &Options { symmetry: entry.target.1 == Link::Refinement && case.takes_symmetry(), ..options.clone() };
     // Only the property that must fail is judged at first: its failure ends the search.
     let alone = Options { fail_fast: true, ..options.clone() };
     let outcome = (!evidence.is_empty()).then(|| search(case, &evidence, &alone, watch)).transpose()?;
@@ -226,7 +226,7 @@ pub fn judge_by_some_links(
     };
     let by_runs = || judge_by_runs(links, system, mutant, repetitions, &plan, watch);
     // One thread drives the paths of the model.
-    let by_paths = || links.contains(&Link::L3).then(|| system.links.drive(&plan(0), watch)).transpose();
+    let by_paths = || links.contains(&Link::ModelDrivenTests).then(|| system.links.drive(&plan(0), watch)).transpose();
     let (by_runs, by_paths) = rayon::join(by_runs, by_paths);
     let mut results = by_runs?;
     if let Some((driven, _)) = by_paths? {
@@ -245,7 +245,8 @@ fn judge_by_runs<'a>(
     plan: &impl Fn(u64) -> Plan<'a>,
     watch: &dyn Watch,
 ) -> Result<Vec<MutantResult>, InputError> {
-    let mut links: Vec<_> = links.iter().copied().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
+    let mut links: Vec<_> =
+        links.iter().copied().filter(|link| matches!(link, Link::TraceValidation | Link::ClientHistories)).collect();
     let mut results: Vec<MutantResult> = Vec::new();
     for repetition in 0..repetitions {
         if links.is_empty() {
@@ -318,14 +319,21 @@ pub fn judge_guard(
     noticed: bool,
     watch: &dyn Watch,
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
-    judge_guard_by(&[Link::L1, Link::L2, Link::L3], system, guard, wrong, noticed, watch)
+    judge_guard_by(
+        &[Link::Refinement, Link::TraceValidation, Link::ModelDrivenTests],
+        system,
+        guard,
+        wrong,
+        noticed,
+        watch,
+    )
 }
 
 /// Returns the link that detects such guards.
 pub fn detecting_link(wrong: GuardMutation) -> Link {
     match wrong {
-        GuardMutation::Loosened => Link::L3,
-        GuardMutation::Tightened => Link::L2,
+        GuardMutation::Loosened => Link::ModelDrivenTests,
+        GuardMutation::Tightened => Link::TraceValidation,
     }
 }
 
@@ -344,8 +352,8 @@ pub fn judge_guard_by(
 ) -> Result<Option<Vec<MutantResult>>, InputError> {
     let plan = Plan { guard: Some((guard.0, wrong)), seeds: 0..SEEDS, ..Plan::default() };
     let judge = |link: &Link| match link {
-        Link::L1 => system.links.explore(&plan, watch),
-        Link::L3 => system.links.drive(&plan, watch).map(|(found, _)| found),
+        Link::Refinement => system.links.explore(&plan, watch),
+        Link::ModelDrivenTests => system.links.drive(&plan, watch).map(|(found, _)| found),
         link => system.links.simulate(&plan, &[*link], watch).map(|mut found| found.swap_remove(0).0),
     };
     let found = links.iter().map(judge).collect::<Result<Vec<_>, _>>()?;
@@ -433,7 +441,3 @@ fn search_all_properties(
         Verdict::Ok => Some((MutantVerdict::Survived, None)),
     })
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{StressResult as Stress, detecting_link as noticing};

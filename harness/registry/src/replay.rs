@@ -31,10 +31,3 @@ pub fn run_text(registry: &Registry, shown: &str, text: &str) -> Result<Replayed
 
 #[cfg(test)]
 mod tests;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{
-    ReplayedScript as Scripted, ScriptMismatch as Missed, ScriptOutcome as Played, ScriptVerdict as Ending,
-    Violation as Found,
-};

@@ -28,7 +28,3 @@ pub fn judge_mutant(suite: &dyn Suite, mutant: &MutantEntry, watch: &dyn Watch) 
 
 /// The number of seeds after which a mutant has survived.
 const MUTANT_SEEDS: u64 = 200;
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::ServiceEntry as ServiceRow;

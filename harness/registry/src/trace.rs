@@ -2,7 +2,7 @@
 
 mod bound;
 
-use crate::{Case, InputError, Registry, Row, SystemEntry};
+use crate::{Case, InputError, ModelEntry, Registry, SystemEntry};
 use proofmark_conform::external_trace::{self, FileError, Input, Source, TraceOptions, TraceResult, VERSION};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_conform::trace::{Header, header, in_header};
@@ -29,7 +29,7 @@ pub fn open(files: &[impl AsRef<Path>]) -> Result<Vec<Input<'static>>, FileError
 /// If the input cannot be read, or the model does not have these constants, or no such bound or mutant.
 pub fn case_for(
     inputs: &[Input<'_>],
-    row: &Row,
+    row: &ModelEntry,
     bound: Option<&str>,
     set: &[(String, String)],
     mutant: Option<&str>,
@@ -73,7 +73,7 @@ impl Files {
     /// If the model does not have these constants, or no such bound or mutant.
     pub fn case(
         &self,
-        row: &Row,
+        row: &ModelEntry,
         bound: Option<&str>,
         set: &[(String, String)],
         mutant: Option<&str>,

@@ -1,6 +1,7 @@
 //! The saved failures in a report's directory, which `replay`, `pin` and the explorer read.
 
 use crate::{WriteError, write_atomically};
+use proofmark_conform::links::Link;
 use proofmark_registry::internal::file_text;
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::store::Saved;
@@ -19,12 +20,12 @@ pub struct Files {
 pub(crate) struct MutantKey {
     target: String,
     mutant: String,
-    link: &'static str,
+    link: Link,
 }
 
 impl MutantKey {
     pub(crate) fn of(result: &MutantResult) -> Self {
-        Self { target: result.target.clone(), mutant: result.mutant.clone(), link: result.link.name() }
+        Self { target: result.target.clone(), mutant: result.mutant.clone(), link: result.link }
     }
 }
 

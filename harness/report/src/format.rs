@@ -12,7 +12,6 @@ use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_engine::internal::verdict as sentences;
-use proofmark_registry::labels::label;
 use proofmark_registry::mutants::MutantVerdict;
 
 /// Returns the verdict on a model at a bound.
@@ -33,7 +32,7 @@ pub fn reservations(judgement: &Judgement) -> Vec<String> {
 /// Returns the reservations about single properties, without the one about the boundary, which a bound implies.
 #[doc(hidden)]
 pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
-    sentences::partly_tested(judgement, label)
+    sentences::partly_tested(judgement)
 }
 
 /// Returns the reservations about a link that conforms, each as a clause. A single run or a short profile need not show
@@ -41,7 +40,7 @@ pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
 pub fn link_reservations(found: &Conformance) -> Vec<String> {
     let actions = found.witnessed.iter().filter(|(_, times)| **times == 0).map(|(kind, _)| (*kind).to_owned());
     let faults = found.fired.iter().filter(|(_, times)| **times == 0).map(|(fault, _)| fault.to_string());
-    let left_out = found.left_out.iter().map(|(why, times)| format!("{} {}", label(why), count(*times)));
+    let left_out = found.left_out.iter().map(|(why, times)| format!("{why} {}", count(*times)));
     let lists: [(_, Vec<_>); 3] = [
         ("never witnessed", actions.collect()),
         ("fault never injected", faults.collect()),
@@ -81,37 +80,24 @@ pub const fn case(verdict: ConformVerdict) -> &'static str {
     }
 }
 
-/// Returns the name of a link, such as `trace validation`.
-pub fn link(link: Link) -> String {
-    link_name(link).to_owned()
-}
-
-/// Returns the name of a link as a constant.
-pub(crate) const fn link_name(link: Link) -> &'static str {
-    match link {
-        Link::Model => "model check",
-        Link::L1 => "refinement",
-        Link::L2 => "trace validation",
-        Link::L3 => "model-driven tests",
-        Link::L5 => "client histories",
-        Link::L6 => "interleavings",
-    }
-}
-
 /// Describes a link.
 pub(super) const fn link_does(link: Link) -> &'static str {
     match link {
         Link::Model => "Checks the model alone.",
-        Link::L1 => {
+        Link::Refinement => {
             "Explores the code of all nodes at small bounds. Each step must be a step of the model or a stuttering step."
         }
-        Link::L2 => "Follows simulated runs with faults, or recorded traces. Each must be a behaviour of the model.",
-        Link::L3 => "Follows paths that cover the model’s steps. The code must be able to take each step.",
-        Link::L5 => {
+        Link::TraceValidation => {
+            "Follows simulated runs with faults, or recorded traces. Each must be a behaviour of the model."
+        }
+        Link::ModelDrivenTests => {
+            "Follows paths that cover the model’s steps. The code must be able to take each step."
+        }
+        Link::ClientHistories => {
             "Checks what clients see in simulated runs with faults. Their histories must be linearizable, and the system \
              must become quiescent."
         }
-        Link::L6 => {
+        Link::Interleavings => {
             "Runs threads in different interleavings. The model must allow every history of calls and responses."
         }
     }
@@ -120,10 +106,10 @@ pub(super) const fn link_does(link: Link) -> &'static str {
 /// Returns the number of runs of a link, with its unit.
 pub fn runs(link: Link, runs: usize) -> String {
     match link {
-        Link::Model | Link::L1 => plural(runs, "bound", "bounds"),
-        Link::L2 | Link::L5 => plural(runs, "run", "runs"),
-        Link::L3 => plural(runs, "path", "paths"),
-        Link::L6 => plural(runs, "case", "cases"),
+        Link::Model | Link::Refinement => plural(runs, "bound", "bounds"),
+        Link::TraceValidation | Link::ClientHistories => plural(runs, "run", "runs"),
+        Link::ModelDrivenTests => plural(runs, "path", "paths"),
+        Link::Interleavings => plural(runs, "case", "cases"),
     }
 }
 
@@ -131,7 +117,7 @@ pub fn runs(link: Link, runs: usize) -> String {
 pub fn judged(link: Link, number: u64) -> String {
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     match link {
-        Link::L6 => plural(number, "interleaving", "interleavings"),
+        Link::Interleavings => plural(number, "interleaving", "interleavings"),
         _ => plural(number, "step", "steps"),
     }
 }

@@ -9,7 +9,6 @@ use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectati
 use super::{Report, Reservations, Run, WriteError, format};
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -122,7 +121,7 @@ fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Findi
         for property in violated {
             let told = BehaviourView::new(report, check, property, "");
             let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
-            let message = format!("{} ({}) is violated.\n{told}", label(&property.name), property.kind);
+            let message = format!("{} ({}) is violated.\n{told}", &property.name, property.kind);
             let severity = Severity::of_property(property);
             let place = property.stated.as_ref().map(|place| (&*place.file, place.line));
             add(severity, place, format!("violated: {title}"), message);

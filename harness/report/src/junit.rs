@@ -265,7 +265,7 @@ fn mutant_case(report: &Report, mutant: &MutantResult) -> TestCase {
         failure.description = format!("{}\nReproduce: {}\n", mutant.lesson, report.mutant_command(mutant));
         failure
     });
-    let class = format!("mutants of {}, link {}", mutant.target, mutant.link);
+    let class = format!("mutants of {}, link {}", mutant.target, mutant.link.code());
     let mut case = case(&class, &mutant.mutant, failure);
     case.set_time(seconds(mutant.seconds));
     if mutant.foreseen && mutant.verdict != MutantVerdict::Killed {

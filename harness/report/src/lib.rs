@@ -1,5 +1,7 @@
 //! Reports of a run: an HTML page, `JUnit` XML, and annotations and a job summary for GitHub.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Each format is a pure function of a [`Report`], so the same run gives the same bytes. The command line reads the
 //! clock, the environment and the machine.
 
@@ -28,7 +30,7 @@ pub mod internal {
 
     /// Returns the option of `conform` that selects a link, such as `--link trace-validation`.
     pub fn link_option(link: super::Link) -> String {
-        format!("--link {}", crate::format::link_name(link).replace(' ', "-"))
+        format!("--link {}", link.hyphenated())
     }
 }
 
@@ -37,7 +39,6 @@ use proofmark_check::Cut;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::{Counts, Value};
 use std::collections::BTreeMap;
@@ -216,7 +217,7 @@ impl Report {
         let system = system.split(' ').next()?;
         let mut words = vec![format!("{} conform {system} {}", self.run.program, link_option(*link))];
         words.extend(format::changes::<&str, &str>([], mutant.as_deref()));
-        if matches!(link, Link::L2 | Link::L5) {
+        if matches!(link, Link::TraceValidation | Link::ClientHistories) {
             words.push(match divergence {
                 Some(divergence) if divergence.at.starts_with("guided run") => format!("--guided --seeds {runs}"),
                 Some(divergence) => format!("--seed {}", divergence.seed?),
@@ -271,7 +272,7 @@ impl Checked {
             Some(cut) => Some(format!("the search was {cut}")),
             None => {
                 let unknown = properties.iter().filter(|property| property.verdict == PropertyVerdict::Unknown);
-                let names: Vec<_> = unknown.map(|property| format!("“{}”", label(&property.name))).collect();
+                let names: Vec<_> = unknown.map(|property| format!("“{}”", property.name)).collect();
                 (!names.is_empty()).then(|| format!("the {engine} engine does not check {}", names.join(", ")))
             }
         }
@@ -286,7 +287,3 @@ impl Checked {
         }
     }
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::format as words;

@@ -1,7 +1,6 @@
 //! Remarks that qualify the result of a run, for which a [`Report`](crate::Report) has no fields.
 
 use crate::files::Files;
-use crate::format;
 use proofmark_check::source_location::Place;
 use proofmark_conform::links::Link;
 use std::collections::BTreeMap;
@@ -68,7 +67,7 @@ impl Reservations {
     /// Adds the details of a driver, and its reservations.
     pub fn add_driver(&mut self, name: &str, details: DriverDetails) {
         for clause in &details.reservations {
-            self.add_about(name, format!("in {name}, {}: {clause}", format::link(Link::L3)));
+            self.add_about(name, format!("in {name}, {}: {clause}", Link::ModelDrivenTests.name()));
         }
         self.drivers.insert(name.to_owned(), details);
     }

@@ -7,7 +7,6 @@ use super::{Conclusion, Report, Reservations, format, github, html, junit};
 use proofmark_check::Step;
 use proofmark_check::verdict::PropertyVerdict;
 use proofmark_conform::outcome::Conformance;
-use proofmark_registry::labels;
 use proofmark_vocabulary::Divergence;
 use sample::{interrupted, mixed, nothing, partly_judged, sound};
 use snapbox::{assert_data_eq, file};
@@ -133,24 +132,6 @@ fn a_page_has_the_reservations_about_the_run_and_about_its_subject() {
 
     let (_, failed) = &html::pages(&mixed(), MODELS, &html::Diagrams::new(), &reservations)[0];
     assert!(failed.contains("violated</h1>") && failed.contains("7 larger bounds"));
-}
-
-#[test]
-fn people_read_labels_and_junit_keeps_names() {
-    labels::add(&[("a riddle", "a plain label")]);
-    let mut report = sound();
-    report.checks[0].judgement.properties[0].name = "a riddle".into();
-    let page = html::page(&report);
-    assert!(page.contains("a plain label") && !page.contains("a riddle"));
-    assert!(junit::xml(&report).contains("name=\"a riddle\""));
-
-    assert_eq!(labels::in_sentence("a riddle: `a riddle`"), "a riddle: `a plain label`");
-    assert_eq!(labels::of_evidence("other or a riddle"), "other or a plain label");
-    for given in ["a riddle", "a plain label"] {
-        assert_eq!(labels::resolve(given, ["other", "a riddle"]), Some("a riddle"));
-    }
-    assert_eq!(labels::resolve("a plain label", ["a riddle", "a plain label"]), Some("a plain label"));
-    assert_eq!(labels::resolve("a plain label", ["other"]), None);
 }
 
 #[test]

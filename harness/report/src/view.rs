@@ -21,7 +21,6 @@ use super::{Checked, Conclusion, Report, Reservations, format};
 use matrix::{MatrixView, reported};
 use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::outcome::ConformVerdict;
-use proofmark_registry::labels::{self, label};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::Counts;
 
@@ -242,7 +241,7 @@ impl Entry {
 impl PropertyView {
     fn new(property: &JudgedProperty, anchor: &str) -> Self {
         Self {
-            name: label(&property.name).to_owned(),
+            name: property.name.clone(),
             kind: property.kind,
             mark: property_mark(property),
             anchor: if property.counterexample.is_some() { anchor.to_owned() } else { String::new() },
@@ -271,7 +270,7 @@ impl MutantView {
         Self {
             target: mutant.target.clone(),
             name: mutant.mutant.clone(),
-            property: labels::of_evidence(&mutant.property),
+            property: mutant.property.clone(),
             bound: mutant.bound.clone(),
             mark,
             seconds: format::duration(mutant.seconds),
@@ -376,9 +375,7 @@ fn lead_of_models(report: &Report) -> String {
 fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> Vec<Mark> {
     let violated = report.properties().filter(|(_, property)| property.verdict == PropertyVerdict::Violated);
     let mut remarks: Vec<_> = violated
-        .map(|(check, property)| {
-            Mark::new("bad", format!("Violated: “{}” in {}.", label(&property.name), check.title()))
-        })
+        .map(|(check, property)| Mark::new("bad", format!("Violated: “{}” in {}.", property.name, check.title())))
         .collect();
     let undone = report.run.undone.as_ref();
     remarks.extend(undone.map(|undone| Mark::new("open", format!("The run was not completed: {undone}."))));
@@ -391,7 +388,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
         if let Some(doubt) = check.doubt() {
             remarks.push(Mark::new("open", format!("Incomplete: {title}: {doubt}.")));
         }
-        let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(&labels::in_sentence(vacuity)));
+        let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
         remarks.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {title}: {vacuity}."))));
         if check.other_recorded_counts().is_some() {
             remarks.push(Mark::new("bad", format!("State counts differ from the recorded ones: {title}.")));
@@ -400,7 +397,7 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
     remarks.extend(code::remarks(systems));
     let partial =
         report.conformances.iter().filter(|found| found.verdict == ConformVerdict::Ok && !found.unwitnessed.is_empty());
-    let partial: Vec<_> = partial.map(|found| format!("{} ({})", found.system, format::link(found.link))).collect();
+    let partial: Vec<_> = partial.map(|found| format!("{} ({})", found.system, found.link.name())).collect();
     if !partial.is_empty() {
         let text = "The code never took some actions of its model, which a short run does not require";
         remarks.push(Mark::new("open", format!("{text}: {}.", partial.join(", "))));
@@ -468,11 +465,11 @@ fn notes(check: &Checked) -> Vec<Mark> {
     if let Some(doubt) = check.doubt() {
         notes.push(Mark::new("open", format!("Incomplete: {doubt}.")));
     }
-    let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(&labels::in_sentence(vacuity)));
+    let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
     notes.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {vacuity}."))));
     for property in &judgement.properties {
         if property.verdict == PropertyVerdict::Expected {
-            let sentence = format!("“{}” fails, as expected at this bound.", label(&property.name));
+            let sentence = format!("“{}” fails, as expected at this bound.", property.name);
             notes.push(Mark::new("expected", sentence));
         }
     }

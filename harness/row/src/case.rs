@@ -1,6 +1,6 @@
 //! A model that is built and ready to be checked.
 
-use crate::{Claim, Subject, labels};
+use crate::{Claim, Subject};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Comparison, Options, Outcome, Settings, Watch, twin, two_of_one_name};
@@ -41,7 +41,7 @@ impl Case {
         &self.skipped
     }
 
-    /// Skips the properties in `skip` and, unless `only` is empty, all that are not in it. Both have names or labels.
+    /// Skips the properties in `skip` and, unless `only` is empty, all that are not in it.
     ///
     /// # Errors
     /// If the model has no such property, the bound does not check one of `only`, or no property would remain.
@@ -52,17 +52,15 @@ impl Case {
         let Self { model, bound, .. } = &*self;
         let all: Vec<_> = self.subject.claims().iter().map(|claim| claim.name).collect();
         let resolve = |given: &String| {
-            let labels = all.iter().map(|name| labels::label(name));
             let what = format!("property of {model} at `{}` with these constants", bound.name);
-            labels::resolve(given, all.iter().copied()).ok_or_else(|| InputError::unknown(&what, given, labels))
+            let names = || all.iter().copied();
+            names().find(|name| name == given).ok_or_else(|| InputError::unknown(&what, given, names()))
         };
         let only = only.iter().map(resolve).collect::<Result<Vec<_>, _>>()?;
         let skip = skip.iter().map(resolve).collect::<Result<Vec<_>, _>>()?;
         if let Some(name) = only.iter().find(|name| !bound.properties.includes(name)) {
-            let (label, bound) = (labels::label(name), bound.name);
-            return Err(InputError::new(format!(
-                "{model} does not check `{label}` at `{bound}`; choose another bound"
-            )));
+            let bound = bound.name;
+            return Err(InputError::new(format!("{model} does not check `{name}` at `{bound}`; choose another bound")));
         }
         let of_bound = all.iter().copied().filter(|name| bound.properties.includes(name));
         let (checked, skipped): (Vec<_>, Vec<_>) =

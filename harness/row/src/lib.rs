@@ -6,7 +6,6 @@
 
 mod case;
 mod entry;
-pub mod labels;
 pub mod replay;
 mod subject;
 
@@ -21,7 +20,3 @@ pub mod internal {
     pub use crate::replay::recheck::{Recheck, Status};
     pub use crate::replay::story::Story;
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{BuildResult as Made, ModelEntry as Row, MutantEntry as MutantRow};

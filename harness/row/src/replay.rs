@@ -260,21 +260,3 @@ fn differs(change: &Change, [first, second]: [&str; 2]) -> String {
     let place = if path.is_empty() { "the state" } else { path };
     format!("  {place}: {} {first}, {} {second}", shown(before), shown(after))
 }
-
-// Former names, which released programs use.
-#[doc(hidden)]
-pub use self::{
-    ReplayedScript as Scripted, ScriptMismatch as Missed, ScriptOutcome as Played, ScriptVerdict as Ending,
-    Violation as Found,
-};
-
-#[doc(hidden)]
-impl ReplayedScript {
-    pub fn told(&self) -> (&crate::Case, &ScriptOutcome) {
-        self.main_run()
-    }
-
-    pub fn is_as_said(&self) -> bool {
-        self.is_as_expected()
-    }
-}

@@ -492,10 +492,26 @@ mod tests {
     }
 
     #[test]
-    fn links_have_names_and_numbers_in_any_case() {
-        let typed = ["proofmark", "conform", "--all", "--link", "Refinement,TRACES,tests,l5,interleavings,L2"];
+    fn links_have_names_and_codes_in_any_case() {
+        let typed = [
+            "proofmark",
+            "conform",
+            "--all",
+            "--link",
+            "Refinement,TRACE-VALIDATION,model-driven-tests,l5,interleavings,L2",
+        ];
         let Some(Command::Conform(conform)) = Cli::parse_from(typed).command else { panic!("another command") };
-        assert_eq!(conform.link, [Link::L1, Link::L2, Link::L3, Link::L5, Link::L6, Link::L2]);
+        assert_eq!(
+            conform.link,
+            [
+                Link::Refinement,
+                Link::TraceValidation,
+                Link::ModelDrivenTests,
+                Link::ClientHistories,
+                Link::Interleavings,
+                Link::TraceValidation
+            ]
+        );
     }
 
     #[test]

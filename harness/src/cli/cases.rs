@@ -9,7 +9,6 @@ use proofmark_conform::interleave::{
     self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
 };
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_registry::labels::label;
 use proofmark_registry::{InputError, Registry, SystemEntry};
 use proofmark_report::format::{self, count, duration, interleavings, plural};
 use proofmark_vocabulary::Profile;
@@ -130,7 +129,7 @@ pub(super) fn show(out: &mut Output, found: &Conformance, all: bool) {
     }
     if let Some(divergence) = &found.divergence {
         let event = divergence.event.as_deref().unwrap_or_default();
-        show_field(out, "violated", label(&divergence.property));
+        show_field(out, "violated", &divergence.property);
         show_field(out, "found", divergence.explanation.as_deref().unwrap_or_default());
         show_field(out, "where", &format!("{}, in {event}", divergence.at));
     }

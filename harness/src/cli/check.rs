@@ -8,9 +8,7 @@ use super::{CommandResult, Failure, exit, interrupt, simulate, size};
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Cut, Settings, Traversal, Watch};
 use proofmark_conform::links::Link;
-use proofmark_registry::labels;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
-use proofmark_report::format;
 use proofmark_vocabulary::Bound;
 
 pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
@@ -147,12 +145,12 @@ pub(super) fn survival(mutant: &MutantEntry, link: Link, case: &Case, judgement:
         evidence => format!("`{}` must catch it {place}", evidence.join("` or `")),
     };
     let beyond = if case.bound.expected.is_empty() { "no property fails" } else { "only expected failures occurred" };
-    Some(format!("{name} survives here: {beyond}; {}", labels::in_sentence(&killed)))
+    Some(format!("{name} survives here: {beyond}; {killed}"))
 }
 
 /// The links that must notice a mutant of code, where the exploration of its clusters must miss it.
 fn others(mutant: &MutantEntry) -> String {
-    let mut links: Vec<_> = mutant.expected.iter().map(|(link, _)| format::link(*link)).collect();
+    let mut links: Vec<_> = mutant.expected.iter().map(|(link, _)| link.name()).collect();
     links.dedup();
     if links.is_empty() { "no link".to_owned() } else { links.join(" or ") }
 }
@@ -243,7 +241,7 @@ fn refusal(row: &ModelEntry, why: &str, skip: Option<String>, supports: fn(&Case
 
 /// The liveness properties that a case checks.
 fn of_behaviours(case: &Case) -> Vec<&'static str> {
-    case.claims().iter().filter(|claim| claim.needs_graph).map(|claim| labels::label(claim.name)).collect()
+    case.claims().iter().filter(|claim| claim.needs_graph).map(|claim| claim.name).collect()
 }
 
 /// Time of a search from which a faster one is worth a hint.

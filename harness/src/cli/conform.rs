@@ -15,7 +15,6 @@ use proofmark_conform::trace;
 use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use proofmark_registry::internal::{driver, has_trace_format};
-use proofmark_registry::labels::label;
 use proofmark_registry::{Case, InputError, Registry, SystemEntry};
 use proofmark_report::format::{self, count, duration, plural};
 use proofmark_report::internal::link_option;
@@ -52,14 +51,18 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
         return Err(Failure::Usage(format!("name a system, or use --all\n  {there}")));
     }
     let mut links: Vec<Link> = args.link.clone();
-    if links.contains(&Link::L6) {
+    if links.contains(&Link::Interleavings) {
         refuse_without_cases(&systems, args.all)?;
     }
     if !args.all || drivers.entries.is_empty() {
         refuse_without_links(&systems, &links, args.all)?;
     }
     if links.is_empty() {
-        links = if args.seed.is_some() { vec![Link::L2, Link::L5] } else { Link::OF_CODE.to_vec() };
+        links = if args.seed.is_some() {
+            vec![Link::TraceValidation, Link::ClientHistories]
+        } else {
+            Link::OF_CODE.to_vec()
+        };
     }
     let seeds = args.seed.map_or(0..args.seed_count(), |seed| seed..seed + 1);
     let (mutant, set) = (args.mutant.as_deref(), args.set.as_slice());
@@ -140,7 +143,7 @@ fn refuse_without_cases(systems: &[&SystemEntry], all: bool) -> Result<(), Input
 /// A system that is named must have one of the links that are asked for. Of all systems, one must.
 fn refuse_without_links(systems: &[&SystemEntry], links: &[Link], all: bool) -> Result<(), InputError> {
     let lacks = |system: &&&SystemEntry| !links.is_empty() && !system.own_links().iter().any(|own| links.contains(own));
-    let names = || links.iter().copied().map(format::link).collect::<Vec<_>>().join(" or ");
+    let names = || links.iter().copied().map(Link::name).collect::<Vec<_>>().join(" or ");
     match systems.iter().find(lacks) {
         Some(system) if !all => Err(InputError::new(format!("{} has no {}", system.name, names()))),
         Some(_) if systems.iter().all(|system| lacks(&system)) => {
@@ -208,10 +211,15 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>], shown:
 /// Judges one system by its links.
 fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Result<u8, Failure> {
     let mut code = exit::OK;
-    if planned.links.contains(&Link::L1) {
+    if planned.links.contains(&Link::Refinement) {
         code = exit::worse(code, explore(session, planned, shown)?);
     }
-    let of_runs: Vec<_> = planned.links.iter().copied().filter(|link| matches!(link, Link::L2 | Link::L5)).collect();
+    let of_runs: Vec<_> = planned
+        .links
+        .iter()
+        .copied()
+        .filter(|link| matches!(link, Link::TraceValidation | Link::ClientHistories))
+        .collect();
     if !of_runs.is_empty() && !interrupt::requested() {
         let watcher = session.watcher(planned.system.name.to_owned());
         let simulate = if planned.is_guided { Links::simulate_guided } else { guided::simulate_both_ways };
@@ -226,13 +234,13 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
             }
         }
     }
-    if planned.links.contains(&Link::L3) && !interrupt::requested() {
+    if planned.links.contains(&Link::ModelDrivenTests) && !interrupt::requested() {
         let watcher = session.watcher(planned.system.name.to_owned());
         let linkage = caught(planned.system, || planned.system.links.drive(&planned.plan, &watcher))?;
         drop(watcher);
         code = exit::worse(code, store_and_print(session, linkage, shown)?);
     }
-    if planned.links.contains(&Link::L6)
+    if planned.links.contains(&Link::Interleavings)
         && !interrupt::requested()
         && let Some(found) = cases::run(session, planned)?
     {
@@ -340,7 +348,7 @@ pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: 
         print_link(session, &found, shown);
     }
     if shown == Shown::Each {
-        let title = format!("{}, {}", found.system, format::link(found.link));
+        let title = format!("{}, {}", found.system, found.link.name());
         let limits = limits(&found.cases).into_iter().map(|limit| format!("limit of {limit}"));
         for clause in format::link_reservations(&found).into_iter().chain(limits) {
             session.reservations.add_about(&found.system, format!("in {title}: {clause}"));
@@ -453,10 +461,10 @@ fn show(out: &mut Output, program: &str, found: &Conformance, has_details: bool)
     let steps = format::judged(*link, *steps);
     out.line(format_args!(
         "{style}{word:10}{style:#}  {system}, {}: {steps}, {runs}, {}",
-        format::link(*link),
+        link.name(),
         duration(*seconds)
     ));
-    if *link == Link::L6 {
+    if *link == Link::Interleavings {
         return cases::show(out, found, has_details);
     }
     // The coverage of a run that ended early says little. JSON and the report have it.
@@ -489,13 +497,13 @@ fn show_divergence(out: &mut Output, program: &str, found: &Conformance, diverge
     let explanation = explanation.as_deref().map(format::reason_and_state);
     let is_undecided = found.verdict == ConformVerdict::Incomplete;
     if !is_undecided {
-        field("violated", label(property));
+        field("violated", property);
     }
     match &explanation {
         Some((reason, _)) if is_undecided => field("undecided", reason),
-        Some((reason, _)) if found.link == Link::L5 => field("reason", &format::explanation(reason)),
+        Some((reason, _)) if found.link == Link::ClientHistories => field("reason", &format::explanation(reason)),
         Some((reason, _)) => field("the model", reason),
-        None if is_undecided => field("undecided", label(property)),
+        None if is_undecided => field("undecided", property),
         None => {}
     }
     if event.as_deref() != Some(WHOLE_RUN) {
@@ -543,7 +551,7 @@ pub(super) fn details(out: &mut Output, found: &Conformance) {
         list("compared", &mut found.compared.iter().map(|(field, times)| ((*field).to_owned(), *times))),
         list("faults", &mut found.fired.iter().map(|(fault, times)| (fault.to_string(), *times))),
     ];
-    let left_out = found.left_out.iter().map(|(why, times)| format!("left out ({}): {}", count(*times), label(why)));
+    let left_out = found.left_out.iter().map(|(why, times)| format!("left out ({}): {why}", count(*times)));
     for line in lines.into_iter().flatten().chain(left_out) {
         out.line(format_args!("{:12}{FAINT}{line}{FAINT:#}", ""));
     }

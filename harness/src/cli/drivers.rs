@@ -36,7 +36,7 @@ impl<'a> Plan<'a> {
     /// Selects the drivers of `conform`, and refuses options that would have no effect. `has_others` says whether a
     /// system or a service runs too.
     pub(super) fn of_conform(registry: &'a Registry, args: &Conform, has_others: bool) -> Result<Self, InputError> {
-        let lacks_link = !args.link.is_empty() && !args.link.contains(&links::Link::L3);
+        let lacks_link = !args.link.is_empty() && !args.link.contains(&links::Link::ModelDrivenTests);
         let takes_all = args.all && !(lacks_link && has_others);
         let plan = Self::new(registry, |name| takes_all || args.systems.iter().any(|named| named == name));
         let Some(DriverEntry { name, .. }) = plan.entries.first() else {

@@ -7,7 +7,7 @@ use proofmark_conform::links::{Link, LinkResult, Links, Plan, steps_to_kill};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::names::InputError;
 use proofmark_registry::SystemEntry;
-use proofmark_report::format::{self, count};
+use proofmark_report::format::count;
 
 /// Checks the runs of a plan's seeds. If the system gains from guidance, a guided search by trace validation
 /// replaces the last quarter of the seeds.
@@ -18,14 +18,14 @@ pub(super) fn simulate_both_ways(
     watch: &dyn Watch,
 ) -> Result<Vec<LinkResult>, InputError> {
     let (first, seeds) = (plan.seeds.start, plan.seeds.end - plan.seeds.start);
-    if !system.gains_from_guidance() || !links.contains(&Link::L2) || seeds < LEAST_SEEDS {
+    if !system.gains_from_guidance() || !links.contains(&Link::TraceValidation) || seeds < LEAST_SEEDS {
         return system.simulate(plan, links, watch);
     }
     let with_runs = |runs| Plan { seeds: first..first + runs, ..plan.clone() };
     let mut results = system.simulate(&with_runs(seeds - seeds / 4), links, watch)?;
-    let is_open = |(found, _): &&mut LinkResult| found.link == Link::L2 && found.divergence.is_none();
+    let is_open = |(found, _): &&mut LinkResult| found.link == Link::TraceValidation && found.divergence.is_none();
     let Some(result) = results.iter_mut().find(is_open).filter(|_| !interrupt::requested()) else { return Ok(results) };
-    for (guided, kept) in system.simulate_guided(&with_runs(seeds / 4), &[Link::L2], watch)? {
+    for (guided, kept) in system.simulate_guided(&with_runs(seeds / 4), &[Link::TraceValidation], watch)? {
         // A divergence keeps its own number of runs, with which `--guided` repeats it.
         if guided.divergence.is_some() {
             *result = (guided, kept);
@@ -59,7 +59,9 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult 
     let mut code = exit::VACUOUS;
     for system in systems {
         for mutant in &system.cluster.mutants {
-            let killing = [Link::L2, Link::L5].into_iter().find(|&link| !mutant.evidence(link).is_empty());
+            let killing = [Link::TraceValidation, Link::ClientHistories]
+                .into_iter()
+                .find(|&link| !mutant.evidence(link).is_empty());
             let Some(link) = killing else { continue };
             let steps = measure(session, system, mutant.name, link)?;
             if interrupt::requested() {
@@ -74,7 +76,6 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult 
                 }))?;
             } else {
                 let [random, guided] = steps.map(|steps| steps.map_or_else(|| "missed".to_owned(), count));
-                let link = format::link(link);
                 session.out.line(format_args!("{random:>9} random  {guided:>9} guided  {link}  {target} {mutant}"));
             }
         }

@@ -7,7 +7,6 @@ use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, Pr
 use proofmark_check::{Comparison, Undecided};
 use proofmark_engine::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_registry::Case;
-use proofmark_registry::labels::{self, label};
 pub(super) use proofmark_report::format::partly_tested;
 use proofmark_report::format::{
     bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
@@ -67,15 +66,14 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
     if !judgement.properties.is_empty() {
         out.line("");
     }
-    let width =
-        judgement.properties.iter().map(|property| plain(label(&property.name)).chars().count()).max().unwrap_or(0);
+    let width = judgement.properties.iter().map(|property| plain(&property.name).chars().count()).max().unwrap_or(0);
     for property in &judgement.properties {
         let (style, word) = verdict_of(property);
-        let (name, kind) = (plain(label(&property.name)), property.kind);
+        let (name, kind) = (plain(&property.name), property.kind);
         out.line(format_args!("  {style}{word:8}{style:#}  {name:width$}  {FAINT}{kind}{FAINT:#}"));
     }
     for name in &extra.skipped {
-        out.line(format_args!("  {DOUBT}{:8}{DOUBT:#}  {}", "skipped", plain(label(name))));
+        out.line(format_args!("  {DOUBT}{:8}{DOUBT:#}  {}", "skipped", plain(name)));
     }
     let misses_action = !judgement.vacuities.is_empty() && judgement.actions.iter().any(|action| action.generated == 0);
     if misses_action || extra.shows_coverage && !judgement.actions.is_empty() {
@@ -122,7 +120,7 @@ pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, widt
 pub(super) fn expected_failure(property: &JudgedProperty) -> String {
     let kept = property.counterexample.as_ref();
     let shown = kept.map_or_else(String::new, |kept| format!("  {FAINT}{}{FAINT:#}", kept.id));
-    format!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(label(&property.name)))
+    format!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(&property.name))
 }
 
 /// The arguments that check a case again.
@@ -216,7 +214,7 @@ fn failures(out: &mut Output, program: &str, properties: &[&JudgedProperty]) {
                 let earlier = earlier.counterexample.as_ref().map(|kept| &kept.behaviour);
                 earlier.is_some_and(|seen| seen.steps == kept.behaviour.steps && seen.back_to == kept.behaviour.back_to)
             });
-            failure(out, program, property, kept, same.map(|earlier| label(&earlier.name)));
+            failure(out, program, property, kept, same.map(|earlier| earlier.name.as_str()));
         }
     }
 }
@@ -234,7 +232,7 @@ fn failure(
         _ => (BAD, "is violated"),
     };
     out.line("");
-    out.line(format_args!("  {style}{}{style:#} {how} ({kind}):", plain(label(name))));
+    out.line(format_args!("  {style}{}{style:#} {how} ({kind}):", plain(name)));
     let explanation = kept.behaviour.explanation.as_deref().map(reason_and_state);
     if let Some((reason, _)) = &explanation {
         out.line(format_args!("  {}", plain_lines(reason)));
@@ -258,7 +256,7 @@ fn failure(
 
 fn undecided(out: &mut Output, Undecided { property, steps, .. }: &Undecided) {
     out.line("");
-    out.line(format_args!("  {DOUBT}{}{DOUBT:#} is out of reach after these steps:", plain(label(property))));
+    out.line(format_args!("  {DOUBT}{}{DOUBT:#} is out of reach after these steps:", plain(property)));
     for line in behaviour::lines(steps, None) {
         out.line(format_args!("    {line}"));
     }
@@ -270,8 +268,8 @@ pub(super) fn verdict(judgement: &Judgement) -> String {
     let (style, word) = style_of(judgement.verdict);
     let message = match judgement.verdict {
         Verdict::Ok => holds(judgement),
-        Verdict::Vacuous => plain(&labels::in_sentence(&judgement.vacuities.join("; "))),
-        Verdict::Incomplete => incomplete(judgement, label),
+        Verdict::Vacuous => plain(&judgement.vacuities.join("; ")),
+        Verdict::Incomplete => incomplete(judgement),
         Verdict::Violated => {
             let violated: Vec<_> = named(judgement, PropertyVerdict::Violated).collect();
             let rest = if judgement.complete { "" } else { "; the search stopped before the end" };
@@ -299,7 +297,7 @@ fn named(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<Item 
         .properties
         .iter()
         .filter(move |property| property.verdict == verdict)
-        .map(|property| label(&property.name))
+        .map(|property| property.name.as_str())
 }
 
 fn verdict_of(property: &JudgedProperty) -> (Style, &'static str) {

@@ -7,9 +7,8 @@ use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_registry::internal::driver;
-use proofmark_registry::labels::label;
 use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
-use proofmark_report::format::{self, count, plural};
+use proofmark_report::format::{count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
@@ -86,7 +85,7 @@ fn show_system(session: &mut Session<'_>, system: &SystemEntry, in_full: bool, w
     } else if session.global.quiet {
         session.out.line(system.name);
     } else if in_full {
-        let links: Vec<_> = system.own_links().into_iter().map(format::link).collect();
+        let links: Vec<_> = system.own_links().into_iter().map(Link::name).collect();
         session.out.line(format_args!("{STRONG}{}{STRONG:#}, code linked to the model {model}", system.name));
         session.out.line(format_args!("  links: {}", links.join(", ")));
         details_of(session, &system.cluster);
@@ -106,13 +105,13 @@ fn show_driver(session: &mut Session<'_>, row: &ModelEntry, in_full: bool, width
     if session.json() {
         let mut object = object(row);
         object["system"] = row.name.into();
-        object["links"] = json!([Link::L3]);
+        object["links"] = json!([Link::ModelDrivenTests]);
         session.json_line(&object)?;
     } else if session.global.quiet {
         session.out.line(row.name);
     } else if in_full {
         session.out.line(format_args!("{STRONG}{}{STRONG:#}, a model and the code that it drives", row.name));
-        session.out.line(format_args!("  links: {}", format::link(Link::L3)));
+        session.out.line(format_args!("  links: {}", Link::ModelDrivenTests.name()));
         details_of(session, row);
         session.out.line("");
     } else {
@@ -178,11 +177,10 @@ pub(super) fn mutants_of(out: &mut Output, mutants: &[MutantEntry]) {
         out.line("  mutants");
         let width = mutants.iter().map(|mutant| mutant.name.len()).max().unwrap_or(0);
         for mutant in mutants {
-            let expected = mutant.expected.iter().map(|(link, evidence)| (link, label(evidence)));
-            let message = expected.map(|(link, evidence)| match link {
+            let message = mutant.expected.iter().map(|(link, evidence)| match link {
                 Link::Model => format!("{evidence} at {}", mutant.bound),
-                Link::L1 => format!("{}: {evidence} at {}", format::link(*link), mutant.bound),
-                link => format!("{}: {evidence}", format::link(*link)),
+                Link::Refinement => format!("{link}: {evidence} at {}", mutant.bound),
+                link => format!("{link}: {evidence}"),
             });
             let message = match message.collect::<Vec<_>>().join("; ") {
                 nothing if nothing.is_empty() => "no link catches it".to_owned(),
@@ -268,8 +266,7 @@ fn details(bound: &Bound) -> Vec<String> {
         details.push(format!("{distinct} distinct states, {generated} generated, depth {}", counts.depth));
     }
     if !bound.expected.is_empty() {
-        let expected: Vec<_> = bound.expected.iter().copied().map(label).collect();
-        details.push(format!("fails, as expected: {}", expected.join(", ")));
+        details.push(format!("fails, as expected: {}", bound.expected.join(", ")));
     }
     if bound.profile == Profile::Deep {
         details.push("checked with --profile deep".to_owned());

@@ -10,11 +10,10 @@ use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{GuardMutation, Link};
 use proofmark_conform::steps::REFINES;
 use proofmark_registry::internal::mutant::counterexample;
-use proofmark_registry::labels;
 use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, StressResult};
 use proofmark_registry::service::Suite;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
-use proofmark_report::format::{self, count, duration, mutant as word, plural};
+use proofmark_report::format::{count, duration, mutant as word, plural};
 use proofmark_vocabulary::Profile;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -202,11 +201,11 @@ fn plant_in_system(
     shown: Shown,
 ) -> Result<u8, Failure> {
     let mut code = exit::OK;
-    let of_system = |(row, ..): &&(&ModelEntry, &MutantEntry, Case)| row.target == (system.name, Link::L1);
+    let of_system = |(row, ..): &&(&ModelEntry, &MutantEntry, Case)| row.target == (system.name, Link::Refinement);
     let width = plan.cases.iter().filter(of_system).map(|(_, mutant, _)| mutant.name.len()).max().unwrap_or(0);
-    let columns: Vec<_> = system.own_links().into_iter().map(format::link).collect();
+    let columns: Vec<_> = system.own_links().into_iter().map(Link::name).collect();
     let columns = if plan.effort == Effort::Measure && has_stress(system) {
-        [columns, vec!["stress tests alone".to_owned()]].concat()
+        [columns, vec!["stress tests alone"]].concat()
     } else {
         columns
     };
@@ -235,7 +234,7 @@ fn plant_in_code(
     options: &Options,
 ) -> Result<Option<Vec<MutantResult>>, Failure> {
     let (links, mut results) = (effort.links(system, mutant), Vec::new());
-    if links.contains(&Link::L1) {
+    if links.contains(&Link::Refinement) {
         let Some(result) = planted(session, row, mutant, case, options)? else { return Ok(None) };
         results.push(result);
     }
@@ -246,7 +245,7 @@ fn plant_in_code(
     drop(watcher);
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);
-    if links.contains(&Link::L6) {
+    if links.contains(&Link::Interleavings) {
         let Some(result) = by_cases(session, system, mutant, (&label, effort))? else { return Ok(None) };
         results.push(result);
     }
@@ -281,7 +280,7 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
     let of_models: Vec<_> = plan.cases.iter().filter(|(row, ..)| row.target.1 == Link::Model).collect();
     let names = of_models.iter().map(|(_, mutant, _)| mutant.name.chars().count());
     let evidence = of_models.iter().map(|(_, mutant, _)| mutant.evidence(Link::Model).join(" or "));
-    let evidence = evidence.map(|evidence| labels::of_evidence(&evidence).chars().count());
+    let evidence = evidence.map(|evidence| evidence.chars().count());
     let widths = (names.max().unwrap_or(0), "by ".len() + evidence.max().unwrap_or(0));
     let (mut code, mut target) = (exit::OK, "");
     for (row, mutant, case) in of_models {
@@ -347,14 +346,14 @@ fn plant_in_guards(
     system: &SystemEntry,
     shown: Shown,
 ) -> Result<u8, Failure> {
-    let all = [Link::L1, Link::L2, Link::L3];
+    let all = [Link::Refinement, Link::TraceValidation, Link::ModelDrivenTests];
     let guards = system.links.guards();
     if guards.is_empty() || !plan.has_guards {
         return Ok(exit::OK);
     }
     let width = guards.iter().map(|guard| guard.len() + "tightened-".len()).max().unwrap_or(0);
     let title = format!("mutated guards in the model {}", system.links.model());
-    heading(session, shown, &title, width, &all.map(format::link));
+    heading(session, shown, &title, width, &all.map(Link::name));
     let own = plan.registry.find(system.links.model()).map(|row| row.mutants.as_slice()).unwrap_or_default();
     let mut code = exit::OK;
     for wrong in [GuardMutation::Loosened, GuardMutation::Tightened] {
@@ -384,7 +383,7 @@ fn outcome<T>(label: &str, judged: Result<Result<Option<T>, InputError>, String>
     }
 }
 
-fn heading(session: &mut Session<'_>, shown: Shown, title: &str, width: usize, columns: &[String]) {
+fn heading(session: &mut Session<'_>, shown: Shown, title: &str, width: usize, columns: &[&str]) {
     if shown == Shown::Each && !session.json() && !session.global.quiet {
         let columns = columns.iter().fold(String::new(), |mut line, name| {
             let _ = write!(line, "  {name:CELL$}");
@@ -406,7 +405,7 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
         for result in results {
             let (style, text) = cell(result);
             // Without a heading, a cell names its link.
-            let name = if shown == Shown::Each { String::new() } else { format!("{}: ", format::link(result.link)) };
+            let name = if shown == Shown::Each { String::new() } else { format!("{}: ", result.link.name()) };
             let _ = write!(line, "  {style}{name}{text:CELL$}{style:#}");
         }
         if let Some(stress) = results.iter().find_map(|result| result.stress.as_ref()) {
@@ -426,8 +425,8 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
 fn cell(result: &MutantResult) -> (anstyle::Style, String) {
     let by = result.by.as_deref().unwrap_or_default();
     // Where the evidence is a property, the list of mutants has it in full.
-    let field = if matches!(result.link, Link::L2 | Link::L3) && by != REFINES {
-        format!("{} ", labels::label(by))
+    let field = if matches!(result.link, Link::TraceValidation | Link::ModelDrivenTests) && by != REFINES {
+        format!("{by} ")
     } else {
         String::new()
     };
@@ -435,7 +434,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
     let length = match (events, result.interleavings) {
         (Some(events), _) => format!("in {}, ", plural(events, "event", "events")),
         (None, Some(number)) => format!("{}, interleaving {}, ", result.bound, count(number)),
-        (None, None) if result.link == Link::L6 => format!("{}, ", result.bound),
+        (None, None) if result.link == Link::Interleavings => format!("{}, ", result.bound),
         (None, None) => String::new(),
     };
     // This counts runs, and must not look like a value for `--seed`.
@@ -446,7 +445,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
         (MutantVerdict::Survived, true) => (FAINT, "-".to_owned()),
         (MutantVerdict::Incomplete, _) => (DOUBT, "incomplete".to_owned()),
         (MutantVerdict::Survived, false) => (BAD, "SURVIVED".to_owned()),
-        (MutantVerdict::Killed | MutantVerdict::WrongEvidence, _) => (BAD, format!("UNEXPECTED {}", labels::label(by))),
+        (MutantVerdict::Killed | MutantVerdict::WrongEvidence, _) => (BAD, format!("UNEXPECTED {by}")),
     }
 }
 
@@ -473,13 +472,13 @@ pub(super) fn show(session: &mut Session<'_>, result: &MutantResult, (name, by_w
         MutantVerdict::WrongEvidence | MutantVerdict::Survived => BAD,
     };
     let MutantResult { mutant, property, by, bound, .. } = result;
-    let (property, by) = (labels::of_evidence(property), by.as_deref().map(labels::label));
+    let by = by.as_deref();
     let evidence = match (result.verdict, by) {
         (MutantVerdict::Killed, _) => format!("by {property}"),
         (_, Some(by)) => format!("by {by}, not by {property}"),
         (_, None) => format!("{property} did not fail"),
     };
-    let link = if result.link == Link::Model { String::new() } else { format!("{} ", format::link(result.link)) };
+    let link = if result.link == Link::Model { String::new() } else { format!("{} ", result.link.name()) };
     session.out.line(format_args!(
         "  {style}{:14}{style:#}  {mutant:name$}  {evidence:by_whom$}  {FAINT}{link}at {bound}, {}{FAINT:#}",
         word(result.verdict),

@@ -10,7 +10,6 @@ use proofmark_check::verdict::violation_code;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::internal::{Recheck, Status, driver};
-use proofmark_registry::labels::label;
 use proofmark_registry::replay::{
     self, Departure, Replay, ReplayedScript, ScriptOutcome, ScriptVerdict, Violation, departed, parse_named,
 };
@@ -89,7 +88,7 @@ fn status_of_harmless(exact: &Replay) -> Status {
 }
 
 fn is_code(session: &Session<'_>, model: &str) -> bool {
-    session.registry.find(model).is_ok_and(|row| row.target.1 == Link::L1)
+    session.registry.find(model).is_ok_and(|row| row.target.1 == Link::Refinement)
 }
 
 /// Steps a recorded trace and judges it.
@@ -178,7 +177,7 @@ fn ending(played: &ScriptOutcome) -> (Style, String) {
     let at = played.steps.len().saturating_sub(1);
     let violated = |found: &Violation| {
         let why = found.why.as_ref().map_or_else(String::new, |why| format!(": {}", plain_lines(why)));
-        format!("{} ({}) is violated at step {}{why}", plain(label(&found.property)), found.kind, found.step)
+        format!("{} ({}) is violated at step {}{why}", plain(&found.property), found.kind, found.step)
     };
     match &played.ending {
         ScriptVerdict::Allowed => (GOOD, "allowed, and nothing is violated".to_owned()),
@@ -188,7 +187,7 @@ fn ending(played: &ScriptOutcome) -> (Style, String) {
         }
         ScriptVerdict::Unexpected(found) => (BAD, format!("{}, which the file does not mention", violated(found))),
         ScriptVerdict::Harmless(property, why) => {
-            (BAD, format!("{} is not violated at step {at}: {}", plain(label(property)), plain_lines(why)))
+            (BAD, format!("{} is not violated at step {at}: {}", plain(property), plain_lines(why)))
         }
         ScriptVerdict::Undecided(why) => (DOUBT, format!("incomplete: {}; run `check`", plain_lines(why))),
     }
@@ -232,7 +231,7 @@ pub(super) fn find(session: &Session<'_>, named: &OsStr) -> Result<PathBuf, Fail
 
 fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Case) {
     let Saved { model, bound, kind, .. } = saved;
-    let property = plain(label(&saved.property));
+    let property = plain(&saved.property);
     let out = &mut session.out;
     if !session.global.quiet {
         let planted = saved.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));

@@ -6,7 +6,6 @@ use super::output::{FAINT, STRONG, note};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
-use proofmark_registry::labels;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
 use proofmark_registry::{InputError, Registry};
 use proofmark_report::format;
@@ -50,7 +49,7 @@ pub(super) fn plan<'a>(registry: &'a Registry, args: &'a Conform) -> Result<Vec<
         }
         let mut links = args.link.iter().copied();
         if let Some(link) = links.find(|link| suites.iter().all(|suite| !suite.links().contains(link))) {
-            return Err(InputError::new(format!("{named} has no {}; `list` shows its links", format::link(link))));
+            return Err(InputError::new(format!("{named} has no {link}; `list` shows its links")));
         }
     }
     if args.duration.is_some() && !suites.iter().any(|suite| suite.is_timed()) {
@@ -95,8 +94,7 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> Com
 /// Plants the mutants of a suite and prints the results.
 pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> CommandResult {
     let (mut code, rows) = (exit::OK, suite.mutants());
-    let evidence =
-        rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + labels::label(evidence).len());
+    let evidence = rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + evidence.len());
     let widths = (rows.iter().map(|row| row.name.len()).max().unwrap_or(0), evidence.max().unwrap_or(0));
     if !session.json() && !session.global.quiet {
         session.out.line(format_args!("\n{STRONG}mutants of {}{STRONG:#}", suite.name()));
@@ -137,7 +135,7 @@ fn attempt<T>(
 pub(super) fn describe(session: &mut Session<'_>, service: &ServiceEntry) {
     session.out.line(format_args!("{STRONG}{}{STRONG:#}, a service\n  {}\n", service.name, service.about));
     for suite in &service.suites {
-        let links: Vec<_> = suite.links().iter().copied().map(format::link).collect();
+        let links: Vec<_> = suite.links().iter().copied().map(Link::name).collect();
         session.out.line(format_args!("{STRONG}{}{STRONG:#}\n  {}", suite.name(), suite.about()));
         session.out.line(format_args!("  links: {}", links.join(", ")));
         list::mutants_of(&mut session.out, &suite.mutants());
@@ -148,10 +146,9 @@ pub(super) fn describe(session: &mut Session<'_>, service: &ServiceEntry) {
 /// Returns a service as `list --format json` prints it.
 pub(super) fn object(service: &ServiceEntry) -> serde_json::Value {
     let suites = service.suites.iter().map(|suite| {
-        let mutants = suite
-            .mutants()
-            .into_iter()
-            .map(|mutant| list::mutant_object(&mutant, mutant.expected.first().map_or(Link::L5, |(link, _)| *link)));
+        let mutants = suite.mutants().into_iter().map(|mutant| {
+            list::mutant_object(&mutant, mutant.expected.first().map_or(Link::ClientHistories, |(link, _)| *link))
+        });
         let mutants: Vec<_> = mutants.collect();
         json!({ "name": suite.name(), "about": suite.about(), "links": suite.links(), "mutants": mutants })
     });

@@ -14,7 +14,7 @@ use proofmark_conform::outcome::Conformance;
 use proofmark_explore::view::RunView;
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::store::{self, Store};
-use proofmark_registry::{Case, InputError, ModelEntry, Registry, labels};
+use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use proofmark_report::{Checked, Reservations, WriteError, format};
 use proofmark_vocabulary::Counts;
 use std::collections::BTreeMap;
@@ -186,8 +186,8 @@ impl<'a> Session<'a> {
         }
         extra.skipped = case.skipped().to_vec();
         if !extra.skipped.is_empty() {
-            let labels: Vec<_> = extra.skipped.iter().map(|name| format!("“{}”", labels::label(name))).collect();
-            purpose = format!("{}. Skipped: {}.", purpose.trim_end_matches('.'), format::all_of(&labels));
+            let skipped: Vec<_> = extra.skipped.iter().map(|name| format!("“{name}”")).collect();
+            purpose = format!("{}. Skipped: {}.", purpose.trim_end_matches('.'), format::all_of(&skipped));
         }
         let checked = Checked {
             judgement: judgement.clone(),

@@ -5,7 +5,6 @@ use proofmark_check::simulate::{Simulated, Walks, simulate};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, Watch};
 use proofmark_registry::Case;
-use proofmark_registry::labels::label;
 use proofmark_report::format::{count, plural};
 
 /// Runs the walks, and judges their results.
@@ -33,7 +32,7 @@ pub(super) fn check(
     ));
     extra.remarks.extend(summary.violations.iter().map(|found| {
         let (before, after) = (plural(found.found_steps as usize, "step", "steps"), count(found.steps));
-        format!("{}: fails in walk {} after {before}, minimised to {after}", label(&found.property), count(found.walk))
+        format!("{}: fails in walk {} after {before}, minimised to {after}", found.property, count(found.walk))
     }));
     Ok((judgement, extra))
 }

@@ -131,7 +131,7 @@ fn two_properties_of_one_name_are_refused() {
         let ended = ends(Arc::clone(&twins), arguments);
         assert_eq!(ended, if arguments[0] == "mutants" { exit::VACUOUS } else { exit::USAGE }, "{arguments:?}");
     }
-    let refused = twins.rows()[0].case(None, &[], None).err().unwrap().to_string();
+    let refused = twins.models()[0].case(None, &[], None).err().unwrap().to_string();
     assert_eq!(refused, "chain: two properties are named `x`; give one of them another name");
     let twins = || vec![Property::always("x", |_, _| true), Property::sometimes("x", |_, _| true)];
     let model = Plain(Chain { initial: vec![0], end: 9, claims: twins });

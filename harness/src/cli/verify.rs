@@ -17,7 +17,6 @@ use proofmark_registry::corpus::{self, CORPUS};
 use proofmark_registry::internal::pin::{self, Pin};
 use proofmark_registry::internal::unchecked::failure_of_test;
 use proofmark_registry::internal::{Status, driver};
-use proofmark_registry::labels::label;
 use proofmark_registry::replay::load;
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use serde_json::json;
@@ -257,7 +256,7 @@ fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>,
         Pin::Judged(Status::Passes { reservation }) => reservation.map(|clause| (exit::OK, clause)),
         Pin::Judged(Status::Fails(why)) => {
             let why = why.map_or_else(String::new, |why| format!(": {why}"));
-            Some((violation_code(&saved.kind), format!("{} fails again{why}", label(&saved.property))))
+            Some((violation_code(&saved.kind), format!("{} fails again{why}", saved.property)))
         }
         Pin::Judged(Status::Stale(why)) => Some((exit::VACUOUS, why)),
         Pin::Judged(Status::Undecided(why)) => Some((exit::INCOMPLETE, why)),

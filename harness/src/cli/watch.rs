@@ -5,7 +5,6 @@ use super::interrupt;
 use super::output::{BAD, note, plain};
 use indicatif::{ProgressBar, ProgressStyle};
 use proofmark_check::{Details, Progress, Watch};
-use proofmark_registry::labels;
 use proofmark_report::format::{bytes, count, duration, rate};
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -76,7 +75,7 @@ impl Watcher {
         last.polled = last.elapsed;
         let fails = |&(name, holds): &(&'static str, bool)| !holds && !expected.contains(&name);
         let found = details().decided.into_iter().filter(fails).filter(|(name, _)| last.reported.insert(name));
-        let found: Vec<_> = found.map(|(name, _)| plain(labels::label(name))).collect();
+        let found: Vec<_> = found.map(|(name, _)| plain(name)).collect();
         let after = duration(last.elapsed.as_secs_f64());
         let line = |name| {
             format!(

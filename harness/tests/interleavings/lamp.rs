@@ -28,21 +28,21 @@ impl System for Lamps {
     const NAME: &'static str = "lamp";
     const ABOUT: &'static str = "A lamp with a button.";
     const MUTANTS: &'static [CodeMutant<Bug>] = &[
-        mutant("loses-a-press", Bug::LosesAPress, &[(Link::L6, HISTORIES)]),
-        mutant("locks-crosswise", Bug::LocksCrosswise, &[(Link::L6, NO_DEADLOCK)]),
-        mutant("forgets-to-wake", Bug::ForgetsToWake, &[(Link::L6, NO_DEADLOCK)]),
-        mutant("locks-crosswise-in-a-crowd", Bug::LocksCrosswiseInACrowd, &[(Link::L6, NO_DEADLOCK)]),
-        mutant("races", Bug::Races, &[(Link::L6, RACES)]),
-        mutant("leaks", Bug::Leaks, &[(Link::L6, LEAKS)]),
-        mutant("asserts", Bug::Asserts, &[(Link::L6, ASSERTIONS)]),
-        mutant("aborts", Bug::Aborts, &[(Link::L6, NO_ABORT)]),
+        mutant("loses-a-press", Bug::LosesAPress, &[(Link::Interleavings, HISTORIES)]),
+        mutant("locks-crosswise", Bug::LocksCrosswise, &[(Link::Interleavings, NO_DEADLOCK)]),
+        mutant("forgets-to-wake", Bug::ForgetsToWake, &[(Link::Interleavings, NO_DEADLOCK)]),
+        mutant("locks-crosswise-in-a-crowd", Bug::LocksCrosswiseInACrowd, &[(Link::Interleavings, NO_DEADLOCK)]),
+        mutant("races", Bug::Races, &[(Link::Interleavings, RACES)]),
+        mutant("leaks", Bug::Leaks, &[(Link::Interleavings, LEAKS)]),
+        mutant("asserts", Bug::Asserts, &[(Link::Interleavings, ASSERTIONS)]),
+        mutant("aborts", Bug::Aborts, &[(Link::Interleavings, NO_ABORT)]),
         mutant("harmless", Bug::Harmless, &[]),
         mutant("spins", Bug::Spins, &[]),
         mutant("never-ends", Bug::NeverEnds, &[]),
         mutant("stops-loom", Bug::StopsLoom, &[]),
         mutant("stops-shuttle", Bug::StopsShuttle, &[]),
-        mutant("writes-while-reading", Bug::WritesWhileReading, &[(Link::L6, ASSERTIONS)]),
-        mutant("wrongly-foreseen", Bug::Asserts, &[(Link::L6, NO_DEADLOCK)]),
+        mutant("writes-while-reading", Bug::WritesWhileReading, &[(Link::Interleavings, ASSERTIONS)]),
+        mutant("wrongly-foreseen", Bug::Asserts, &[(Link::Interleavings, NO_DEADLOCK)]),
     ];
 
     fn constants() -> Vec<Constant> {

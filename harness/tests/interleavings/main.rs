@@ -91,7 +91,7 @@ fn sound_code_conforms(directory: &Path) {
             "interleavings": interleavings, "histories": histories, "verdict": "ok", "evidence": null, "why": null,
         })
     };
-    let (code, found) = json(directory, &["conform", "lamp", "--link", "L6"]);
+    let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings"]);
     let sound = json!({
         "system": "lamp", "link": "L6", "mutant": null, "verdict": "ok", "runs": 4, "steps": 134,
         "witnessed": {}, "unwitnessed": [], "divergence": null,
@@ -109,7 +109,7 @@ fn sound_code_conforms(directory: &Path) {
     });
     assert_eq!((code, found.into_iter().map(timeless).collect()), (0, vec![sound]));
 
-    let (code, found) = json(directory, &["conform", "lamp", "--link", "L6", "--mutant", "harmless"]);
+    let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]);
     assert_eq!((code, &found[0]["verdict"], &found[0]["steps"]), (0, &json!("ok"), &json!(134)));
 }
 
@@ -120,22 +120,26 @@ fn a_function_without_a_case_is_named(directory: &Path) {
         let output = program(directory, arguments).env("LAMP_FUNCTIONS", "press stress unscrew").output().unwrap();
         (output.status.code(), String::from_utf8(output.stdout).unwrap())
     };
-    let (code, out) = conform(&["conform", "lamp", "--link", "L6", "--format", "json"]);
+    let (code, out) = conform(&["conform", "lamp", "--link", "interleavings", "--format", "json"]);
     let found: Value = serde_json::from_str(&out).unwrap();
     assert_eq!((code, &found["verdict"]), (Some(21), &json!("vacuous")), "{found}");
     assert_eq!(found["unwitnessed"], json!(["stress", "unscrew"]));
-    let (_, out) = conform(&["conform", "lamp", "--link", "L6"]);
+    let (_, out) = conform(&["conform", "lamp", "--link", "interleavings"]);
     assert!(out.contains("without a case: stress, unscrew"), "{out}");
     // A bug is looked for all the same.
-    assert_eq!(conform(&["conform", "lamp", "--link", "L6", "--mutant", "harmless"]).0, Some(0));
+    assert_eq!(conform(&["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]).0, Some(0));
 }
 
 /// `SNAPSHOTS=overwrite` writes these anew, and then `[..]` must stand for each time again.
 fn what_is_shown(directory: &Path) {
     for (arguments, code, shown) in [
-        (&["conform", "lamp", "--link", "L6"] as &[&str], 0, file!["shown/sound.txt"]),
-        (&["conform", "lamp", "--link", "L6", "--mutant", "locks-crosswise"], 30, file!["shown/mutated.txt"]),
-        (&["conform", "lamp", "--link", "L6", "--mutant", "asserts"], 30, file!["shown/assertion.txt"]),
+        (&["conform", "lamp", "--link", "interleavings"] as &[&str], 0, file!["shown/sound.txt"]),
+        (
+            &["conform", "lamp", "--link", "interleavings", "--mutant", "locks-crosswise"],
+            30,
+            file!["shown/mutated.txt"],
+        ),
+        (&["conform", "lamp", "--link", "interleavings", "--mutant", "asserts"], 30, file!["shown/assertion.txt"]),
         (&["list", "--all"], 0, file!["shown/list.txt"]),
     ] {
         let (found, out, err) = run(directory, arguments);
@@ -147,7 +151,7 @@ fn what_is_shown(directory: &Path) {
 /// Covers the messages of loom and shuttle, a silent abort, and limits. The case that finds it is the last.
 fn each_bug_is_told_by_its_evidence(directory: &Path) {
     for CodeMutant { name, bug, .. } in Lamps::MUTANTS {
-        let (code, found) = json(directory, &["conform", "lamp", "--link", "L6", "--mutant", name]);
+        let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", name]);
         let expected = match bug {
             Bug::LosesAPress => (30, HISTORIES, "pair", "the model does not explain this history: both were told "),
             Bug::LocksCrosswise => (30, NO_DEADLOCK, "pair", "deadlock; threads = "),
@@ -279,7 +283,7 @@ fn no_child_outlives_its_parent(directory: &Path) {
     for (signal, code) in [(Signal::INT, Some(130)), (Signal::KILL, None)] {
         let path = directory.join("alive");
         let file = File::create(&path).unwrap();
-        let mut parent = program(directory, &["conform", "lamp", "--link", "L6", "--mutant", "never-ends"])
+        let mut parent = program(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", "never-ends"])
             .envs([("LAMP_ALIVE", path.as_os_str()), ("LAMP_PATIENT", "yes".as_ref())])
             .stdout(Stdio::null())
             .stderr(Stdio::null())

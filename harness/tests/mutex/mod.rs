@@ -6,11 +6,11 @@ mod model;
 use model::Action;
 pub(crate) use model::MutexModel;
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Time};
-use proofmark_harness::cluster::{Cluster, Envelope, Event, Member, Possible, State, System};
+use proofmark_harness::cluster::{Cluster, Envelope, Event, Member, RequestFilter, State, System};
 use proofmark_harness::history::Sequential;
 use proofmark_harness::links::{self, CodeMutant, Link, Linked};
 use proofmark_harness::mapping::{Field, Mapping, Refines, Whole};
-use proofmark_harness::sim::Dice;
+use proofmark_harness::sim::SimRng;
 use proofmark_vocabulary::{
     Bound, Constant, ConstantError, Constants, Counts, Domain, Profile, PropertySet, Temporal, Value,
 };
@@ -193,7 +193,7 @@ impl System for Mutexes {
         all.map(|request| (MUTEX, request)).collect()
     }
 
-    fn at_any_time(&self) -> Option<Possible<Mutex>> {
+    fn at_any_time(&self) -> Option<RequestFilter<Mutex>> {
         Some(Mutex::possible)
     }
 
@@ -206,7 +206,7 @@ impl System for Mutexes {
     }
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
-        let clients = 2 + Dice::of(seed, "mutex").below(3).cast_signed();
+        let clients = 2 + SimRng::of(seed, "mutex").below(3).cast_signed();
         vec![("clients", clients.into()), ("simulated", true.into())]
     }
 

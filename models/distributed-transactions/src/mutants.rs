@@ -88,7 +88,7 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
         .killed_by(APPLICATION_IS_TOLD)
         .lesson("the leader must report a commit to the application, not only to the participants"),
     Mutant::new("never-locks", Bug::Never(Guard::KeyFree))
-        .killed_by("AC4")
+        .killed_by("AC4 non-triviality")
         .lesson("a participant that never gets its lock can only abort"),
     Mutant::new("never-decides", Bug::Never(Guard::Open))
         .killed_by("AC5 termination")

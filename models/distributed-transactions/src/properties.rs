@@ -2,21 +2,16 @@
 
 use super::refinement::{CommitsTransaction, LogIsReplicated, REFINES};
 use super::{Action, Entry, Guard, Kind, Phase, Report, State, Transactions, has, node_of, picture, scene};
-use proofmark_model_parts::{drawn, guarded, renamed, worded};
+use proofmark_model_parts::{drawn, guarded, worded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
-const NON_TRIVIALITY: &str = renamed!("AC4 non-triviality", released = "AC4");
-pub(super) const FORGETS_SAFELY: &str =
-    renamed!("the coordinator forgets a decision only when that is safe", released = "log forgets safely");
-pub(super) const APPLIED_AT_MOST_ONCE: &str =
-    renamed!("a commit is applied at most once", released = "a commit is carried out once");
-pub(super) const CAN_COMMIT_ALL: &str = renamed!("can commit all transactions", released = "can commit all");
-const CAN_COMMIT_READ_ONLY: &str =
-    renamed!("can commit with a read-only participant", released = "can commit with a reader");
-const CAN_COMMIT_AFTER_RESTART: &str =
-    renamed!("a participant can commit after it restarts in doubt", released = "can recover in doubt");
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
+const NON_TRIVIALITY: &str = "AC4 non-triviality";
+pub(super) const FORGETS_SAFELY: &str = "the coordinator forgets a decision only when that is safe";
+pub(super) const APPLIED_AT_MOST_ONCE: &str = "a commit is applied at most once";
+pub(super) const CAN_COMMIT_ALL: &str = "can commit all transactions";
+const CAN_COMMIT_READ_ONLY: &str = "can commit with a read-only participant";
+const CAN_COMMIT_AFTER_RESTART: &str = "a participant can commit after it restarts in doubt";
 
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] =
@@ -60,19 +55,15 @@ pub(super) fn of_states(m: &Transactions) -> Vec<Property<Transactions>> {
     }
     if m.transactions > 1 {
         properties.push(Property::sometimes(CAN_COMMIT_ALL, |m, s| m.every(|t| all_committed(m, s, t))));
-        properties.push(Property::sometimes(
-            renamed!("transactions can conflict", released = "can be in each other's way"),
-            transactions_conflict,
-        ));
+        properties.push(Property::sometimes("transactions can conflict", transactions_conflict));
     }
     if m.crashes > 0 {
         properties.push(Property::sometimes(CAN_COMMIT_AFTER_RESTART, |m, s| m.some(|t| recovered_in_doubt(m, s, t))));
     }
     if m.suspicions > 0 || m.coordinators > 2 && m.crashes > 0 {
-        properties.push(Property::sometimes(
-            renamed!("a new coordinator can finish a commit", released = "can finish another's commit"),
-            |m, s| m.some(|t| finished_by_new_leader(m, s, t)),
-        ));
+        properties.push(Property::sometimes("a new coordinator can finish a commit", |m, s| {
+            m.some(|t| finished_by_new_leader(m, s, t))
+        }));
     }
     properties
 }

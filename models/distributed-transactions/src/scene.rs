@@ -143,7 +143,7 @@ pub(super) fn clauses(m: &Transactions, claim: &str, s: &State) -> Vec<Clause> {
             vec![Clause::new("the application has a report about transaction 0", s.report(0).is_some())]
         }
         CAN_COMMIT_ALL => of_each("has committed", &|t, p| has_committed(s, t, p)),
-        "AC4" => each(m.participants, |p| {
+        "AC4 non-triviality" => each(m.participants, |p| {
             let committed = !is_involved(0, p) || matches!(s.phase(0, p), Phase::Committed | Phase::ReadOnly);
             (
                 format!("participant {p} has committed or voted read-only, or no commit is required"),

@@ -1,29 +1,19 @@
 //! Safety and liveness properties of failover.
 
 use super::{Action, Decision, Doing, Entry, Failover, Guard, State, Who, of_holding, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded, renamed, worded};
+use proofmark_model_parts::{Few, drawn, guarded, worded};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
-pub(super) const SEQUENCERS_INCREASE: &str = renamed!(
-    "sequencers increase between conflicting grants",
-    released = "sequencers grow between conflicting holdings"
-);
-pub(super) const ANNOUNCES_LOGGED_OUTCOMES: &str =
-    renamed!("only logged outcomes are announced", released = "what is told is on the log");
-pub(super) const GRANTS_ONLY_TO_WAITERS: &str =
-    renamed!("only a waiting client is granted the lock", released = "only who waits is granted the lock");
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
+pub(super) const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
+pub(super) const ANNOUNCES_LOGGED_OUTCOMES: &str = "only logged outcomes are announced";
+pub(super) const GRANTS_ONLY_TO_WAITERS: &str = "only a waiting client is granted the lock";
 
 pub(super) const EXCLUSION_AT_SERVER: &str = "mutual exclusion at the server";
-pub(super) const CLIENT_AGREES_WITH_LOG: &str =
-    renamed!("a client's view of the lock agrees with the log", released = "a client believes what the log says");
+pub(super) const CLIENT_AGREES_WITH_LOG: &str = "a client's view of the lock agrees with the log";
 pub(super) const EXCLUSION_AT_RESOURCE: &str = "mutual exclusion at the resource";
-pub(super) const WRONG_SUSPICION_IS_SAFE: &str = renamed!(
-    "a wrong suspicion violates no safety property",
-    released = "a wrong suspicion breaks no safety property above"
-);
+pub(super) const WRONG_SUSPICION_IS_SAFE: &str = "a wrong suspicion violates no safety property";
 pub(super) const MASTER_REPLACED: &str = "a crashed master is replaced";
 pub(super) const CRASHED_LOCK_FREED: &str = "a crashed holder's lock is freed";
 pub(super) const RELEASED_LOCK_FREED: &str = "a released lock is freed";
@@ -31,13 +21,11 @@ pub(super) const TERMINATION: &str = "AC5 termination";
 /// Name of the property that needs a second node.
 pub(super) const NON_BLOCKING: &str = "non-blocking";
 pub(super) const GRANT_NEVER_LOST: &str = "a grant is never lost";
-pub(super) const GRANT_IS_VALID: &str =
-    renamed!("a grant is valid when it is announced", released = "a grant is true when it is told");
+pub(super) const GRANT_IS_VALID: &str = "a grant is valid when it is announced";
 pub(super) const SEQUENCERS_KEPT: &str = "the resource never forgets a sequencer";
 pub(super) const STEPS_DOWN: &str = "a refused master steps down";
 pub(super) const LOCK_CAN_BE_FREE: &str = "the lock can always be free again";
-pub(super) const CAN_STILL_DECIDE: &str =
-    renamed!("all participants can still decide", released = "all can still decide");
+pub(super) const CAN_STILL_DECIDE: &str = "all participants can still decide";
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] = &[
     MASTER_REPLACED,
@@ -87,25 +75,16 @@ impl Failover {
         ]);
         if self.terms() > 1 && self.nodes > 1 {
             properties.extend([
-                Property::sometimes(
-                    renamed!("can fail over while the lock is held", released = "can fail over while held"),
-                    |m: &Self, s: &State| {
-                        // The grant must come from the first master, or it could be later than the failover.
-                        Self::takes_over(s)
-                            && s.resource.is_some_and(|(sequencer, c)| {
-                                Self::has(s, c.into())
-                                    && s.log.last == Some(sequencer)
-                                    && m.teller(s, c.into(), sequencer) == Some(0)
-                            })
-                    },
-                ),
-                Property::sometimes(
-                    renamed!(
-                        "can announce a grant of an earlier master",
-                        released = "can tell a grant of an earlier master"
-                    ),
-                    Self::can_announce_inherited_grant,
-                ),
+                Property::sometimes("can fail over while the lock is held", |m: &Self, s: &State| {
+                    // The grant must come from the first master, or it could be later than the failover.
+                    Self::takes_over(s)
+                        && s.resource.is_some_and(|(sequencer, c)| {
+                            Self::has(s, c.into())
+                                && s.log.last == Some(sequencer)
+                                && m.teller(s, c.into(), sequencer) == Some(0)
+                        })
+                }),
+                Property::sometimes("can announce a grant of an earlier master", Self::can_announce_inherited_grant),
             ]);
         }
         if self.wrong > 0 && self.requests > 1 && self.nodes > 1 && self.clients > 1 {

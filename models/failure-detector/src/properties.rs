@@ -1,48 +1,32 @@
 //! Properties of a failure detector: those of Chandra and Toueg, section 3, and of SWIM's incarnations.
 
 use super::{Action, DEATHS, Entry, FailureDetector, Guard, RESTARTS, State, Status, TIMEOUTS, scene};
-use proofmark_model_parts::{Few, drawn, guarded, renamed, worded};
+use proofmark_model_parts::{Few, drawn, guarded, worded};
 use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
 
-pub(super) const INCARNATIONS_HAVE_CAUSES: &str =
-    renamed!("each incarnation is due to a restart or a refutation", released = "incarnations are earned");
-pub(super) const NO_LATER_INCARNATION: &str =
-    renamed!("no rumour has a later incarnation than its subject", released = "no rumour is ahead of whom it is about");
-pub(super) const PROBES_ALIVE: &str =
-    renamed!("only members that are considered alive are probed", released = "who is probed is held alive");
-pub(super) const INCARNATIONS_NEVER_DECREASE: &str =
-    renamed!("incarnations never decrease between restarts", released = "incarnations grow within a life");
-pub(super) const OLD_RUMOURS_IGNORED: &str = renamed!(
-    "an old rumour neither overrides a later incarnation nor re-adds a removed member",
-    released = "a rumour about an incarnation never changes a later one, nor re-adds a removed member"
-);
+pub(super) const INCARNATIONS_HAVE_CAUSES: &str = "each incarnation is due to a restart or a refutation";
+pub(super) const NO_LATER_INCARNATION: &str = "no rumour has a later incarnation than its subject";
+pub(super) const PROBES_ALIVE: &str = "only members that are considered alive are probed";
+pub(super) const INCARNATIONS_NEVER_DECREASE: &str = "incarnations never decrease between restarts";
+pub(super) const OLD_RUMOURS_IGNORED: &str =
+    "an old rumour neither overrides a later incarnation nor re-adds a removed member";
 pub(super) const SUSPECT_AFTER_INDIRECT: &str = "suspect only after indirect probes fail";
 pub(super) const DEAD_IS_FINAL: &str = "dead is final for an incarnation";
-pub(super) const ACCUSATION_NEEDS_PROBE: &str =
-    renamed!("every accusation starts with a failed probe", released = "a rumour was once true or suspected");
-pub(super) const ONLY_SUSPECTS_DIE: &str =
-    renamed!("only a suspected incarnation is declared dead", released = "only a suspected incarnation is found dead");
+pub(super) const ACCUSATION_NEEDS_PROBE: &str = "every accusation starts with a failed probe";
+pub(super) const ONLY_SUSPECTS_DIE: &str = "only a suspected incarnation is declared dead";
 pub(super) const ONLY_DEAD_REMOVED: &str = "only the dead are removed";
-pub(super) const RUMOURS_ONLY_TO_MEMBERS: &str =
-    renamed!("rumours are sent only to members", released = "only members are told");
+pub(super) const RUMOURS_ONLY_TO_MEMBERS: &str = "rumours are sent only to members";
 pub(super) const ONE_PROBE: &str = "one probe at a time";
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
-pub(super) const ONLY_CRASHED_RESTARTS: &str =
-    renamed!("only a crashed node restarts", released = "a life begins after a crash");
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
+pub(super) const ONLY_CRASHED_RESTARTS: &str = "only a crashed node restarts";
 pub(super) const COMPLETENESS: &str = "strong completeness";
 pub(super) const ACCURACY: &str = "eventual accuracy";
 pub(super) const ALIVE_AGAIN: &str = "a restarted node is alive again everywhere";
 pub(super) const SUSPICION_ENDS: &str = "a suspicion ends";
-pub(super) const CRASHED_IS_REMOVED: &str =
-    renamed!("a crashed node is removed from every member list", released = "a crashed node leaves every list");
+pub(super) const CRASHED_IS_REMOVED: &str = "a crashed node is removed from every member list";
 pub(super) const LIVE_NODES_AGREE: &str = "live nodes agree on every node";
-pub(super) const DEATH_SPREADS: &str = renamed!(
-    "gossip spreads a death until the node is removed",
-    released = "a death that one node knows of reaches every live node"
-);
-pub(super) const CAN_CONSIDER_ALIVE: &str =
-    renamed!("all nodes can come to consider a running node alive", released = "who is up can be alive everywhere");
+pub(super) const DEATH_SPREADS: &str = "gossip spreads a death until the node is removed";
+pub(super) const CAN_CONSIDER_ALIVE: &str = "all nodes can come to consider a running node alive";
 
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] = &[
@@ -160,10 +144,7 @@ pub(super) fn of_states(m: &FailureDetector) -> Vec<Property<FailureDetector>> {
     }
     if m.wrong_timeouts > 0 && m.helpers > 0 {
         let saved = |m: &FailureDetector, s: &State| m.all().any(|i| !s.probe[i].reached().is_empty());
-        properties.push(Property::sometimes(
-            renamed!("an indirect probe can prevent a suspicion", released = "can be saved by an indirect probe"),
-            saved,
-        ));
+        properties.push(Property::sometimes("an indirect probe can prevent a suspicion", saved));
     }
     if m.false_deaths > 0 {
         let wronged = |m: &FailureDetector, s: &State| {
@@ -171,20 +152,14 @@ pub(super) fn of_states(m: &FailureDetector) -> Vec<Property<FailureDetector>> {
             s.spent.get(DEATHS) > 0
                 && m.pairs().any(|(i, k)| s.holds(i, k).status() == Status::Dead && s.is_false_death(i, k))
         };
-        properties.push(Property::sometimes(
-            renamed!("a running node can be declared dead", released = "can be found dead wrongly"),
-            wronged,
-        ));
+        properties.push(Property::sometimes("a running node can be declared dead", wronged));
     }
     if m.crashes > 0 {
         let found = |m: &FailureDetector, s: &State| {
             let dead = |i: usize, k| s.up.contains(i) && s.holds(i, k).status() >= Status::Dead;
             m.pairs().any(|(i, k)| !s.up.contains(k) && dead(i, k))
         };
-        properties.push(Property::sometimes(
-            renamed!("can detect a crashed node", released = "can find a crashed node"),
-            found,
-        ));
+        properties.push(Property::sometimes("can detect a crashed node", found));
     }
     if m.crashes > 0 && m.removal {
         let gone = |m: &FailureDetector, s: &State| {

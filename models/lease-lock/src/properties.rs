@@ -3,42 +3,29 @@
 use super::refinement::HoldsAtTheResource;
 use super::{Action, By, Client, Key, LeaseLock, Operation, Phase, State, picture, scene};
 use crate::Guard;
-use proofmark_model_parts::{drawn, guarded, renamed, worded};
+use proofmark_model_parts::{drawn, guarded, worded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 /// At most one client has a lease that is valid by its own clock, however many servers grant it.
 pub(super) const EXCLUSION_AT_SERVER: &str = "mutual exclusion at the server";
 /// Once the resource has accepted an operation of a later grant, it accepts none of an earlier grant.
 pub(super) const EXCLUSION_AT_RESOURCE: &str = "mutual exclusion at the resource";
-pub(super) const RESPONSE_IS_CORRECT: &str =
-    renamed!("a response is correct when it is sent", released = "an answer is true when it is given");
+pub(super) const RESPONSE_IS_CORRECT: &str = "a response is correct when it is sent";
 pub(super) const ONLY_HOLDERS_OPERATE: &str = "only holders operate";
-pub(super) const SEQUENCERS_INCREASE: &str = renamed!(
-    "sequencers increase between conflicting grants",
-    released = "sequencers grow between conflicting holdings"
-);
+pub(super) const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
 pub(super) const ONLY_OWNER_RELEASES: &str = "only the owner releases";
 pub(super) const NO_EARLY_EXPIRY: &str = "no early expiry";
 pub(super) const RELEASE_IS_IDEMPOTENT: &str = "release is idempotent";
-pub(super) const PAUSED_TAKES_NO_STEPS: &str =
-    renamed!("a paused or crashed client takes no steps", released = "who is paused or has crashed does nothing");
-pub(super) const CRASHED_SERVER_ONLY_RESTARTS: &str = renamed!(
-    "a crashed server only restarts, and no other does",
-    released = "who is down restarts, and nobody else does"
-);
-pub(super) const REJECTS_ONLY_STALE: &str =
-    renamed!("the resource rejects only stale requests", released = "only what comes too late is refused");
+pub(super) const PAUSED_TAKES_NO_STEPS: &str = "a paused or crashed client takes no steps";
+pub(super) const CRASHED_SERVER_ONLY_RESTARTS: &str = "a crashed server only restarts, and no other does";
+pub(super) const REJECTS_ONLY_STALE: &str = "the resource rejects only stale requests";
 pub(super) const CRASHED_HOLDERS_LOCK_IS_FREED: &str = "a crashed holder's lock is freed";
 pub(super) const RELEASED_LOCK_IS_FREED: &str = "a released lock is freed";
-pub(super) const EXPIRED_LEASE_IS_FREED: &str =
-    renamed!("an expired lease is freed", released = "a lease that is over is freed");
+pub(super) const EXPIRED_LEASE_IS_FREED: &str = "an expired lease is freed";
 /// The key is deleted even if no time passes.
 pub(super) const DELETE_FREES_LOCK: &str = "a delete that arrives frees the lock";
-pub(super) const WAITER_IS_GRANTED_OR_LEAVES: &str = renamed!(
-    "waiter 0 is granted, times out or is cancelled",
-    released = "every waiter is granted, times out or is cancelled"
-);
-pub(super) const CAN_BECOME_FREE: &str = renamed!("the lock can become free", released = "the lock can come free");
+pub(super) const WAITER_IS_GRANTED_OR_LEAVES: &str = "waiter 0 is granted, times out or is cancelled";
+pub(super) const CAN_BECOME_FREE: &str = "the lock can become free";
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] = &[
     CRASHED_HOLDERS_LOCK_IS_FREED,
@@ -70,13 +57,13 @@ fn reachability(m: &LeaseLock) -> Vec<Property<LeaseLock>> {
 
     let mut properties = vec![Property::sometimes("can hold", is_held)];
     if has_contention {
-        let name = renamed!("the resource can serve two different clients", released = "can pass the lock on");
+        let name = "the resource can serve two different clients";
         properties.push(Property::sometimes(name, has_served_two_clients));
     }
-    properties.push(Property::sometimes(
-        renamed!("can grant a request that its client has abandoned", released = "can grant what nobody waits for"),
-        |m: &LeaseLock, s: &State| (0..m.servers).any(|i| s.has_abandoned_key(i)),
-    ));
+    properties
+        .push(Property::sometimes("can grant a request that its client has abandoned", |m: &LeaseLock, s: &State| {
+            (0..m.servers).any(|i| s.has_abandoned_key(i))
+        }));
     if m.watchdog {
         properties.push(Property::sometimes("can renew", can_renew));
     }
@@ -84,11 +71,11 @@ fn reachability(m: &LeaseLock) -> Vec<Property<LeaseLock>> {
         properties.push(Property::sometimes("can lose the lease while paused", lost_while_paused));
     }
     if budget.pauses > 0 && has_contention && m.sequencer {
-        let name = renamed!("a paused holder's operation can be refused", released = "can fence a paused holder off");
+        let name = "a paused holder's operation can be refused";
         properties.push(Property::sometimes(name, fenced_off));
     }
     if budget.delays > 0 {
-        let name = renamed!("an operation can arrive after its lease ends", released = "can arrive after the lease");
+        let name = "an operation can arrive after its lease ends";
         properties.push(Property::sometimes(name, arrives_late));
     }
     if budget.crashes > 0 {

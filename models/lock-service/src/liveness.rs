@@ -1,15 +1,12 @@
 //! Liveness properties; clients are symmetric, so the first stands for all.
 
 use super::{Action, LockService, Master, Phase, State};
-use proofmark_model_parts::{Map, renamed};
+use proofmark_model_parts::Map;
 use proofmark_vocabulary::{Fairness, Temporal};
 
 pub(super) const CRASHED_HOLDERS_LOCK_IS_FREED: &str = "a crashed holder's lock is freed";
 pub(super) const RELEASED_LOCK_IS_FREED: &str = "a released lock is freed";
-pub(super) const WAITER_IS_GRANTED_OR_LEAVES: &str = renamed!(
-    "waiter 0 is granted, times out or is cancelled",
-    released = "every waiter is granted, times out or is cancelled"
-);
+pub(super) const WAITER_IS_GRANTED_OR_LEAVES: &str = "waiter 0 is granted, times out or is cancelled";
 pub(super) const CAN_BECOME_FREE: &str = "the lock can always become free";
 
 /// The liveness properties, whose check keeps the state graph in memory.

@@ -4,43 +4,30 @@ use super::refinement::{ExcludesMutually, MastersCommit};
 use super::{
     Action, Call, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, answers, liveness, picture, scene,
 };
-use proofmark_model_parts::{drawn, guarded, renamed, worded};
+use proofmark_model_parts::{drawn, guarded, worded};
 use proofmark_model_problems::mutual_exclusion::Mode;
 use proofmark_vocabulary::{Describe, Picture, Property, Temporal};
 
-pub(super) const CAN_RECOVER_IN_GRACE: &str =
-    renamed!("a session can recover in its grace period", released = "can be saved in the grace period");
+pub(super) const CAN_RECOVER_IN_GRACE: &str = "a session can recover in its grace period";
 
 pub(super) const EXCLUSION_AT_SERVER: &str = "mutual exclusion at the server";
 pub(super) const EXCLUSION_AT_RESOURCE: &str = "mutual exclusion at the resource";
 pub(super) const COMPATIBLE_MODES_ONLY: &str = "compatible modes only";
-pub(super) const HEAD_IS_INCOMPATIBLE: &str = renamed!(
-    "the first waiter waits only for a conflict or a lock-delay",
-    released = "the head of the queue is incompatible, or lock-delay runs",
-);
+pub(super) const HEAD_IS_INCOMPATIBLE: &str = "the first waiter waits only for a conflict or a lock-delay";
 pub(super) const GRANT_IS_NEVER_LOST: &str = "a grant is never lost";
 pub(super) const LEASE_IS_WITHIN_MASTERS: &str = "a client's lease is within the master's";
 pub(super) const SHARED_HOLDERS_SHARE_GENERATION: &str = "shared holders share a generation";
-pub(super) const CELL_IS_RESULT_OF_LOG: &str =
-    renamed!("the cell's state is the result of its log", released = "the cell is what the log says");
+pub(super) const CELL_IS_RESULT_OF_LOG: &str = "the cell's state is the result of its log";
 pub(super) const REFINES_REPLICATED_LOG: &str = "refines replicated-log";
-pub(super) const SEQUENCERS_INCREASE: &str = renamed!(
-    "sequencers increase between conflicting grants",
-    released = "sequencers grow between conflicting holdings"
-);
+pub(super) const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
 pub(super) const ONLY_OWNER_RELEASES: &str = "only the owner releases";
 pub(super) const NO_EARLY_EXPIRY: &str = "no early expiry";
-pub(super) const NO_GRANT_DURING_LOCK_DELAY: &str =
-    renamed!("nobody is granted the lock during a lock-delay", released = "lock-delay is kept");
-pub(super) const ONLY_EXPIRY_STARTS_LOCK_DELAY: &str =
-    renamed!("only a holder's expiry starts the lock-delay", released = "only a lost holder starts the lock-delay");
-pub(super) const RESPONSE_IS_CORRECT: &str =
-    renamed!("a response is correct when it is sent", released = "an answer is true when it is given");
-pub(super) const WAKES_AT_MOST_ONE_WAITER: &str =
-    renamed!("deleting a node wakes at most one waiter", released = "a node that goes wakes one waiter at most");
+pub(super) const NO_GRANT_DURING_LOCK_DELAY: &str = "nobody is granted the lock during a lock-delay";
+pub(super) const ONLY_EXPIRY_STARTS_LOCK_DELAY: &str = "only a holder's expiry starts the lock-delay";
+pub(super) const RESPONSE_IS_CORRECT: &str = "a response is correct when it is sent";
+pub(super) const WAKES_AT_MOST_ONE_WAITER: &str = "deleting a node wakes at most one waiter";
 pub(super) const RELEASE_IS_IDEMPOTENT: &str = "release is idempotent";
-pub(super) const EXPIRED_STAYS_EXPIRED: &str =
-    renamed!("an expired session stays expired", released = "sessions never come back to life");
+pub(super) const EXPIRED_STAYS_EXPIRED: &str = "an expired session stays expired";
 pub(super) const NO_BARGING: &str = "no one barges past the queue";
 
 pub(super) fn of_states(m: &LockService) -> Vec<Property<LockService>> {
@@ -81,12 +68,11 @@ impl LockService {
         }
         // An election waits until the master lease has expired, and a session lease of one tick expires before that.
         if self.fails_over() && (!self.stalled || self.lease_at_client() > 1) {
-            let name = renamed!("can fail over while the lock is held", released = "can fail over while held");
+            let name = "can fail over while the lock is held";
             properties.push(Property::sometimes(name, fails_over_while_held));
         }
         if has_contention && self.resource == Resource::Sequencers {
-            let name =
-                renamed!("can fence off a former holder's late request", released = "can fence off a paused holder");
+            let name = "can fence off a former holder's late request";
             properties.push(Property::sometimes(name, fences_off));
         }
         if has_contention && self.lock_delay {
@@ -97,16 +83,15 @@ impl LockService {
             properties.push(Property::sometimes("can share", is_shared));
         }
         if self.shared && self.clients > 2 {
-            let name = renamed!("a writer can wait for several readers", released = "can block a writer by a group");
+            let name = "a writer can wait for several readers";
             properties.push(Property::sometimes(name, writer_waits_for_readers));
-            let name = renamed!("a writer can be granted while a reader waits", released = "can serve the writer next");
+            let name = "a writer can be granted while a reader waits";
             properties.push(Property::sometimes(name, writer_granted_before_reader));
         }
         if has_contention && self.watch {
-            properties.push(Property::sometimes(
-                renamed!("a waiter can be notified before it sleeps", released = "can be told before it sleeps"),
-                |m: &Self, s: &State| (0..m.clients).any(|c| s.fired.contains(c) && s.watch.get(c) == Watch::Set),
-            ));
+            properties.push(Property::sometimes("a waiter can be notified before it sleeps", |m: &Self, s: &State| {
+                (0..m.clients).any(|c| s.fired.contains(c) && s.watch.get(c) == Watch::Set)
+            }));
         }
         properties
     }

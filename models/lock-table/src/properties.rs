@@ -6,31 +6,19 @@ use super::{
     Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, picture,
     place, scene,
 };
-use proofmark_model_parts::{drawn, guarded, renamed};
+use proofmark_model_parts::{drawn, guarded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
-pub(super) const SEQUENCERS_INCREASE: &str = renamed!(
-    "sequencers increase between conflicting grants",
-    released = "sequencers grow between conflicting holdings"
-);
-pub(super) const RESPONSES_ARE_CORRECT: &str =
-    renamed!("a response is correct when it is sent", released = "an answer is true when it is given");
-pub(super) const NOTIFIED_OWNER_HOLDS: &str =
-    renamed!("an owner that was notified of a grant holds the lock", released = "who knows of a holding has it");
-pub(super) const DEADLOCK_HAS_VICTIM: &str =
-    renamed!("every deadlock has a victim", released = "a cycle of waits has a victim");
-pub(super) const CHANGES_ONLY_BY_CONVERSION: &str =
-    renamed!("a held lock changes only by upgrade or downgrade", released = "a holding changes by conversion alone");
-pub(super) const FAILED_TRY_HAS_NO_EFFECT: &str =
-    renamed!("a failed try has no effect", released = "try leaves no trace");
-pub(super) const CANCEL_HAS_NO_EFFECT: &str =
-    renamed!("a cancelled request has no effect", released = "cancel leaves no trace");
-pub(super) const DEADLOCK_HAS_WOUNDED: &str =
-    renamed!("every deadlock has a wounded waiter", released = "a cycle of waits has a wounded waiter");
-pub(super) const IDLE_OWNER_NOT_WOUNDED: &str =
-    renamed!("an owner without locks or requests is not wounded", released = "who is through is healed");
-pub(super) const STAYS_WOUNDED: &str =
-    renamed!("an owner stays wounded until it has released its locks", released = "a wound lasts");
+pub(super) const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
+pub(super) const RESPONSES_ARE_CORRECT: &str = "a response is correct when it is sent";
+pub(super) const NOTIFIED_OWNER_HOLDS: &str = "an owner that was notified of a grant holds the lock";
+pub(super) const DEADLOCK_HAS_VICTIM: &str = "every deadlock has a victim";
+pub(super) const CHANGES_ONLY_BY_CONVERSION: &str = "a held lock changes only by upgrade or downgrade";
+pub(super) const FAILED_TRY_HAS_NO_EFFECT: &str = "a failed try has no effect";
+pub(super) const CANCEL_HAS_NO_EFFECT: &str = "a cancelled request has no effect";
+pub(super) const DEADLOCK_HAS_WOUNDED: &str = "every deadlock has a wounded waiter";
+pub(super) const IDLE_OWNER_NOT_WOUNDED: &str = "an owner without locks or requests is not wounded";
+pub(super) const STAYS_WOUNDED: &str = "an owner stays wounded until it has released its locks";
 
 /// A model with the rules of the lock table. The properties are stated once for both such models.
 pub(super) trait Table: Describe<State = State, Action: Copy + Into<Step>> {
@@ -96,33 +84,15 @@ impl LockTable {
             (many, property!(sometimes, "can be granted after a wait", |m, s| m.is_granted(s, false))),
             (many && shared, property!(sometimes, "can share", |m, s| m.shares(s, |_, _| true))),
             (many && shared, property!(sometimes, "can be granted an upgrade", |m, s| m.is_granted(s, true))),
+            (group_meets_writer, property!(sometimes, "a writer can wait for several readers", group_blocks)),
             (
                 group_meets_writer,
-                property!(
-                    sometimes,
-                    renamed!("a writer can wait for several readers", released = "can block a writer by a group"),
-                    group_blocks
-                ),
-            ),
-            (
-                group_meets_writer,
-                property!(
-                    sometimes,
-                    renamed!("a writer can be granted while a reader waits", released = "can serve the writer next"),
-                    writer_served_next
-                ),
+                property!(sometimes, "a writer can be granted while a reader waits", writer_served_next),
             ),
             (self.can_deadlock(), property!(sometimes, "can wait in a cycle", Self::has_cycle)),
             (
                 many && has(Mode::IntentionExclusive),
-                property!(
-                    sometimes,
-                    renamed!(
-                        "several owners can hold intention-exclusive locks",
-                        released = "can intend to write together"
-                    ),
-                    intend
-                ),
+                property!(sometimes, "several owners can hold intention-exclusive locks", intend),
             ),
             (
                 many && shared && has(Mode::Update) && self.generations > 2,
@@ -589,33 +559,20 @@ impl Describe for LockTable {
 }
 
 /// From every state, all locks can be released without a cancellation or a timeout.
-pub(super) const CAN_BECOME_QUIESCENT: &str =
-    renamed!("can always become quiescent", released = "can always come to rest");
+pub(super) const CAN_BECOME_QUIESCENT: &str = "can always become quiescent";
 /// From every state, the steps of victims alone break all cycles of waits.
 pub(super) const RESOLVED: &str = "every deadlock is resolved";
 /// One name for each owner that can be the youngest on a cycle, which the oldest never is.
 pub(super) const CYCLE_GONE: [&str; MOST_OWNERS - 1] = [
-    renamed!("a deadlock ends if its youngest owner is 1", released = "every cycle of waits is gone"),
-    renamed!("a deadlock ends if its youngest owner is 2", released = "every cycle of waits is gone: youngest 2"),
-    renamed!("a deadlock ends if its youngest owner is 3", released = "every cycle of waits is gone: youngest 3"),
+    "a deadlock ends if its youngest owner is 1",
+    "a deadlock ends if its youngest owner is 2",
+    "a deadlock ends if its youngest owner is 3",
 ];
 pub(super) const WAITER_ENDS: [&str; MOST_OWNERS] = [
-    renamed!(
-        "waiter 0 is granted, times out or is cancelled",
-        released = "every waiter is granted, times out or is cancelled",
-    ),
-    renamed!(
-        "waiter 1 is granted, times out or is cancelled",
-        released = "every waiter is granted, times out or is cancelled: owner 1",
-    ),
-    renamed!(
-        "waiter 2 is granted, times out or is cancelled",
-        released = "every waiter is granted, times out or is cancelled: owner 2",
-    ),
-    renamed!(
-        "waiter 3 is granted, times out or is cancelled",
-        released = "every waiter is granted, times out or is cancelled: owner 3",
-    ),
+    "waiter 0 is granted, times out or is cancelled",
+    "waiter 1 is granted, times out or is cancelled",
+    "waiter 2 is granted, times out or is cancelled",
+    "waiter 3 is granted, times out or is cancelled",
 ];
 const FREED: [&str; MOST_OWNERS] = [
     "a released lock is freed",

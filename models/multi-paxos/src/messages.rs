@@ -129,7 +129,7 @@ impl State {
     }
 }
 
-/// A proposer never returns to a ballot or a phase, and durable promises never fall.
+/// A proposer never returns to a ballot or a phase, and durable promises never decrease.
 fn is_useful(servers: &[Arc<Server>], message: &Message) -> bool {
     let proposer = &servers[usize::from(message.ballot.proposer)];
     let role = if proposer.memory.promised == message.ballot { proposer.role } else { Role::Follower };

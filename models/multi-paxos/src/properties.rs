@@ -1,19 +1,19 @@
 //! The properties, and how the model refines the replicated log.
 
 use super::{Action, MultiPaxos, Server, Slot, State, Step, Value, chosen};
-use proofmark_model_parts::{each_two, renamed};
+use proofmark_model_parts::each_two;
 use proofmark_model_problems::replicated_log::{self, MOST_VALUES, ReplicatedLog};
 use proofmark_vocabulary::{Clause, Property, Refinement, Temporal};
 
 pub(super) const AGREEMENT: &str = "agreement";
 pub(super) const CHOSEN_AGREEMENT: &str = "agreement on chosen values";
-pub(super) const STABLE: &str = renamed!("a chosen value never changes", released = "chosen is stable");
+pub(super) const STABLE: &str = "a chosen value never changes";
 pub(super) const VALIDITY: &str = "validity";
 pub(super) const ONE_VALUE: &str = "one value per ballot";
 pub(super) const SAFE: &str = "higher ballots propose the chosen value";
 pub(super) const CONFIGURATIONS: &str = "a server's voters are those of its last stop sign";
 pub(super) const READS: &str = "reads are linearizable";
-const PROMISES: &str = renamed!("durable promises never decrease", released = "durable promises never fall");
+const PROMISES: &str = "durable promises never decrease";
 pub(super) const FILE: &str = file!();
 
 pub(super) fn of_states(m: &MultiPaxos) -> Vec<Property<MultiPaxos>> {
@@ -23,10 +23,9 @@ pub(super) fn of_states(m: &MultiPaxos) -> Vec<Property<MultiPaxos>> {
         Property::always(SAFE, |_, s| all_pairs(s, votes_safely)),
         Property::always(CHOSEN_AGREEMENT, chosen::agreement),
         Property::always(VALIDITY, chosen::validity),
-        Property::sometimes(
-            renamed!("all servers can learn a value", released = "all can learn a value"),
-            |_, s: &State| s.servers.iter().all(|server| server.chosen > 0),
-        ),
+        Property::sometimes("all servers can learn a value", |_, s: &State| {
+            s.servers.iter().all(|server| server.chosen > 0)
+        }),
     ];
     if m.budget.changes > 0 {
         properties

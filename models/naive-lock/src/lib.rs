@@ -24,7 +24,7 @@ mod picture;
 mod refinement;
 
 use self::refinement::ExcludesMutually;
-use proofmark_model_parts::{Map, each, each_two, guarded, guards, mutate, renamed, small};
+use proofmark_model_parts::{Map, each, each_two, guarded, guards, mutate, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault,
@@ -238,7 +238,7 @@ impl Model for NaiveLock {
             properties.push(Property::sometimes("can crash while holding", |_, s| holder_crashed(s)));
         }
         if self.failovers > 0 {
-            let name = renamed!("can fail over while the lock is held", released = "can fail over while held");
+            let name = "can fail over while the lock is held";
             properties.push(Property::sometimes(name, survives_failover));
         }
         properties
@@ -248,15 +248,11 @@ impl Model for NaiveLock {
 /// At most one client believes that it holds the lock.
 const EXCLUSION_AT_SERVER: &str = "mutual exclusion at the server";
 const GRANT_IS_NEVER_LOST: &str = "a grant is never lost";
-const RESPONSE_IS_CORRECT: &str =
-    renamed!("a response is correct when it is sent", released = "an answer is true when it is given");
+const RESPONSE_IS_CORRECT: &str = "a response is correct when it is sent";
 const ONLY_OWNER_RELEASES: &str = "only the owner releases";
 const REFINES_MUTUAL_EXCLUSION: &str = "refines mutual-exclusion";
 const CRASHED_HOLDERS_LOCK_IS_FREED: &str = "a crashed holder's lock is freed";
-const WAITER_IS_GRANTED_OR_LEAVES: &str = renamed!(
-    "waiter 0 is granted, times out or is cancelled",
-    released = "every waiter is granted, times out or is cancelled"
-);
+const WAITER_IS_GRANTED_OR_LEAVES: &str = "waiter 0 is granted, times out or is cancelled";
 
 /// If the key exists, the client that created it believes that it holds the lock.
 fn grant_is_never_lost(_: &NaiveLock, s: &State) -> bool {

@@ -7,8 +7,6 @@ mod drawn;
 mod few;
 mod guard;
 mod map;
-#[doc(hidden)]
-pub mod names;
 mod planted;
 mod quorum;
 #[doc(hidden)]

@@ -96,7 +96,7 @@ impl Catalogued for PaxosCommit {
             .killed_by(CAN_STILL_DECIDE)
             .lesson("any leader must be able to announce a commit that is chosen"),
         Mutant::new("proposals-ignored", Bug::Never(Guard::AcceptSent))
-            .killed_by("AC4")
+            .killed_by("AC4 non-triviality")
             .lesson("acceptors that accept nothing are safe, but no vote is ever chosen"),
         Mutant::new("drop-working-to-prepare", Bug::Drop(Guard::WorkingToPrepare))
             .killed_by("AC2 stability")

@@ -2,20 +2,16 @@
 
 use super::refinement::CommitsTransactions;
 use super::{Action, Guard, Message, Node, PaxosCommit, State, Vote, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded, renamed, worded};
+use proofmark_model_parts::{Few, drawn, guarded, worded};
 use proofmark_model_problems::transaction_commit::{Phase, TransactionCommit};
 use proofmark_model_problems::voting::{self, Voting};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
-pub(super) const PROMISED_BALLOTS_STARTED: &str =
-    renamed!("acceptors promise only ballots that have started", released = "a ballot begins before it is promised");
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
-const NON_TRIVIALITY: &str = renamed!("AC4 non-triviality", released = "AC4");
-pub(super) const ANNOUNCES_CHOSEN_OUTCOME: &str =
-    renamed!("only the chosen outcome is announced", released = "what is told is chosen");
-const COMMITS_IN_LATER_BALLOTS: &str =
-    renamed!("can commit with votes that later ballots choose", released = "a commit is found by a later leader");
+pub(super) const PROMISED_BALLOTS_STARTED: &str = "acceptors promise only ballots that have started";
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
+const NON_TRIVIALITY: &str = "AC4 non-triviality";
+pub(super) const ANNOUNCES_CHOSEN_OUTCOME: &str = "only the chosen outcome is announced";
+const COMMITS_IN_LATER_BALLOTS: &str = "can commit with votes that later ballots choose";
 
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] =
@@ -24,8 +20,7 @@ pub(super) const TERMINATION: &str = "AC5 termination";
 /// Name of the property that needs a majority of acceptors.
 pub(super) const NON_BLOCKING: &str = "non-blocking";
 pub(super) const CRASHED_MANAGER_BLOCKS_NONE: &str = "a crashed resource manager blocks no prepared one";
-pub(super) const CAN_STILL_DECIDE: &str =
-    renamed!("all participants can still decide", released = "all can still decide");
+pub(super) const CAN_STILL_DECIDE: &str = "all participants can still decide";
 
 impl PaxosCommit {
     pub(super) fn state_properties(&self) -> Vec<Property<Self>> {
@@ -68,15 +63,9 @@ impl PaxosCommit {
             Temporal::step("AC2 stability", stability),
             Temporal::step("a vote is stable", vote_is_stable),
             Temporal::step("late messages are harmless", late_messages),
-            Temporal::step(
-                renamed!("durable promises never decrease", released = "durable promises never fall"),
-                promises_never_decrease,
-            ),
+            Temporal::step("durable promises never decrease", promises_never_decrease),
             Temporal::step("promises counted are for this ballot, from distinct acceptors", promises_counted),
-            Temporal::step(
-                renamed!("a chosen value never changes", released = "chosen is stable"),
-                chosen_never_changes,
-            ),
+            Temporal::step("a chosen value never changes", chosen_never_changes),
         ];
         if self.crashes > 0 {
             claims.push(Temporal::step(CRASHED_TAKES_NO_STEPS, crashed_takes_no_steps));

@@ -226,7 +226,7 @@ pub(super) fn clauses(m: &PaxosCommit, claim: &str, s: &State) -> Vec<Clause> {
         }
         "can commit" => has(Phase::Committed),
         "can abort by timeout" => [all("has voted yes", &votes), has(Phase::Aborted)].concat(),
-        "AC4" => {
+        "AC4 non-triviality" => {
             let has_given_up = m.has_given_up(s);
             all("has committed, or somebody has given up", &|rm| has_given_up || phase(rm) == Phase::Committed)
         }

@@ -2,21 +2,15 @@
 
 use super::refinement::ReplicasCommit;
 use super::{Action, Disk, Few, Guard, Log, NO_OP, Paxos, Phase, State, Vote, picture, scene};
-use proofmark_model_parts::{drawn, guarded, renamed};
+use proofmark_model_parts::{drawn, guarded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
-pub(super) const PROMISES_NEVER_DECREASE: &str =
-    renamed!("durable promises never decrease", released = "durable promises never fall");
-pub(super) const PROMISED_BALLOTS_STARTED: &str =
-    renamed!("acceptors promise only ballots that have started", released = "a ballot begins before it is promised");
-pub(super) const ONLY_CHOSEN_LEARNED: &str =
-    renamed!("only chosen values are learned", released = "what is learned is chosen");
-pub(super) const TRIMMED_IN_CHECKPOINTS: &str =
-    renamed!("trimmed slots are in every checkpoint", released = "what is trimmed is in every checkpoint");
-pub(super) const NO_TRIMMED_SLOT_KEPT: &str =
-    renamed!("no server keeps a trimmed slot", released = "nothing that is trimmed is kept");
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
+pub(super) const PROMISES_NEVER_DECREASE: &str = "durable promises never decrease";
+pub(super) const PROMISED_BALLOTS_STARTED: &str = "acceptors promise only ballots that have started";
+pub(super) const ONLY_CHOSEN_LEARNED: &str = "only chosen values are learned";
+pub(super) const TRIMMED_IN_CHECKPOINTS: &str = "trimmed slots are in every checkpoint";
+pub(super) const NO_TRIMMED_SLOT_KEPT: &str = "no server keeps a trimmed slot";
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
 
 pub(super) fn of_states(m: &Paxos) -> Vec<Property<Paxos>> {
     let mut properties: Vec<Property<Paxos>> = vec![
@@ -63,13 +57,7 @@ impl Paxos {
             (self.trimming, Property::sometimes("every log is trimmed", Self::all_trimmed)),
             (
                 self.trimming && again,
-                Property::sometimes(
-                    renamed!(
-                        "an acceptor promises after trimming its log",
-                        released = "a promise comes from one that has trimmed"
-                    ),
-                    promised_by_trimmed,
-                ),
+                Property::sometimes("an acceptor promises after trimming its log", promised_by_trimmed),
             ),
         ];
         candidates.into_iter().filter(|(possible, _)| *possible).map(|(_, property)| property).collect()
@@ -445,13 +433,11 @@ pub(super) fn applied_if_chosen(m: &Paxos, s: &State, slot: usize) -> bool {
 }
 
 const LONE_PROPOSER_SUCCEEDS: &str = "a lone proposer gets a value chosen";
-pub(super) const SUBMITTED: &str =
-    renamed!("a lone proposer gets all submitted values chosen", released = "a submitted value is chosen");
+pub(super) const SUBMITTED: &str = "a lone proposer gets all submitted values chosen";
 const REPLICA_CATCHES_UP: &str = "a lagging replica catches up";
 pub(super) const FAILOVER: &str = "progress resumes after the leader crashes for good";
 /// Name of the property that no permanent gap keeps a chosen value from being applied.
-pub(super) const APPLICABLE: &str =
-    renamed!("every chosen value can be applied", released = "what is chosen can be applied");
+pub(super) const APPLICABLE: &str = "every chosen value can be applied";
 
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] = &[LONE_PROPOSER_SUCCEEDS, SUBMITTED, REPLICA_CATCHES_UP, FAILOVER, APPLICABLE];
@@ -578,7 +564,7 @@ impl Describe for Paxos {
         let mut claims = vec![
             Temporal::step(PROMISES_NEVER_DECREASE, promises_never_fall),
             Temporal::step("promises counted are for this ballot, from distinct acceptors", promises_counted),
-            Temporal::step(renamed!("a chosen value never changes", released = "chosen is stable"), chosen_is_stable),
+            Temporal::step("a chosen value never changes", chosen_is_stable),
             Temporal::step("applied in order", applied_in_order),
             Temporal::step("a reply is the result of the chosen log", replies_with_result),
         ];

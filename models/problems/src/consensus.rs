@@ -5,7 +5,7 @@
 
 mod picture;
 
-use proofmark_model_parts::{each_two, guarded, guards, renamed};
+use proofmark_model_parts::{each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain,
@@ -131,10 +131,7 @@ impl Describe for Consensus {
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![
-            Temporal::step(
-                renamed!("a chosen value never changes", released = "chosen is stable"),
-                chosen_never_changes,
-            ),
+            Temporal::step("a chosen value never changes", chosen_never_changes),
             // Lamport's `Success`, under weak fairness of the whole next-state action.
             Temporal::eventually("a value is chosen", has_chosen, vec![Fairness::weak("Choose", |_| true)]),
         ]

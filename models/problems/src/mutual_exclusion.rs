@@ -10,19 +10,15 @@
 
 mod picture;
 
-use proofmark_model_parts::{Map, each_two, guarded, guards, mutate, renamed};
+use proofmark_model_parts::{Map, each_two, guarded, guards, mutate};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
     Mutant, Picture, Property, Scene, Temporal, Value,
 };
 
-const KEEPS_MODE_AND_SEQUENCER: &str =
-    renamed!("a held lock keeps its mode and sequencer", released = "a holding keeps its mode and its sequencer");
-const SEQUENCERS_INCREASE: &str = renamed!(
-    "sequencers increase between conflicting grants",
-    released = "sequencers grow between conflicting holdings"
-);
+const KEEPS_MODE_AND_SEQUENCER: &str = "a held lock keeps its mode and sequencer";
+const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]

@@ -6,17 +6,15 @@
 //! [`register`](super::register) specifies. An unacknowledged write may be lost. Write `w` writes key `w` modulo the
 //! number of keys. Writes do not replace each other: a key must keep all of them.
 
-use proofmark_model_parts::{Few, each, guarded, guards, renamed};
+use proofmark_model_parts::{Few, each, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
     Mutant, Property, Scene, Temporal, Value,
 };
 
-const CAN_SERVE_ACKNOWLEDGED: &str =
-    renamed!("a node can serve an acknowledged write", released = "can serve anywhere what is acknowledged");
-const ONLY_OWNER_WRITES: &str =
-    renamed!("only the owner of a key writes it", released = "only the server of a key writes it");
+const CAN_SERVE_ACKNOWLEDGED: &str = "a node can serve an acknowledged write";
+const ONLY_OWNER_WRITES: &str = "only the owner of a key writes it";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -160,10 +158,9 @@ impl Model for Ownership {
             Property::sometimes(CAN_SERVE_ACKNOWLEDGED, |m: &Self, s: &State| {
                 s.acknowledged.iter().any(|write| s.serving[write % m.keys].contains(m.nodes - 1))
             }),
-            Property::sometimes(
-                renamed!("a written key can be without an owner", released = "can be between two nodes"),
-                |m: &Self, s: &State| s.acknowledged.iter().any(|write| s.serving[write % m.keys].is_empty()),
-            ),
+            Property::sometimes("a written key can be without an owner", |m: &Self, s: &State| {
+                s.acknowledged.iter().any(|write| s.serving[write % m.keys].is_empty())
+            }),
         ]
     }
 }
@@ -246,10 +243,7 @@ impl Describe for Ownership {
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![
             Temporal::step(ONLY_OWNER_WRITES, only_the_server),
-            Temporal::step(
-                renamed!("an acknowledgement is never revoked", released = "an acknowledgement is not taken back"),
-                not_taken_back,
-            ),
+            Temporal::step("an acknowledgement is never revoked", not_taken_back),
         ]
     }
 }

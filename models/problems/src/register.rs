@@ -7,21 +7,16 @@
 //! nothing. Writes and gets have budgets.
 
 use super::replicated_log::{MOST_SERVERS as MOST_CLIENTS, MOST_VALUES as MOST_WRITES, Prefix};
-use proofmark_model_parts::{each, guarded, guards, renamed};
+use proofmark_model_parts::{each, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
     Property, Scene, Temporal, Value,
 };
 
-const EARLIER_WRITES_KEPT: &str =
-    renamed!("writes that precede a get are never lost", released = "what a get began with stays written");
-const WRITE_CAN_OVERLAP_GET: &str =
-    renamed!("a write can overlap a get", released = "something is written while a get goes on");
-const CAS_EXPECTS_VALUE: &str = renamed!(
-    "a compare-and-set succeeds only on the expected value",
-    released = "a compare-and-set finds what it expects"
-);
+const EARLIER_WRITES_KEPT: &str = "writes that precede a get are never lost";
+const WRITE_CAN_OVERLAP_GET: &str = "a write can overlap a get";
+const CAS_EXPECTS_VALUE: &str = "a compare-and-set succeeds only on the expected value";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -158,13 +153,9 @@ impl Model for Register {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::always(EARLIER_WRITES_KEPT, stays_written),
-            Property::sometimes(
-                renamed!(
-                    "the maximum number of writes is reachable",
-                    released = "all is written that there is room for"
-                ),
-                |m: &Self, s: &State| s.written.len() == m.writes,
-            ),
+            Property::sometimes("the maximum number of writes is reachable", |m: &Self, s: &State| {
+                s.written.len() == m.writes
+            }),
             Property::sometimes(WRITE_CAN_OVERLAP_GET, |m: &Self, s: &State| {
                 s.getting[..m.clients].iter().flatten().any(|&began| usize::from(began) < s.written.len())
             }),
@@ -265,10 +256,7 @@ impl Describe for Register {
         vec![
             Temporal::step("gets are linearizable", gets_are_linearizable),
             Temporal::step(CAS_EXPECTS_VALUE, sets_what_was_compared),
-            Temporal::step(
-                renamed!("the history of writes is append-only", released = "what is written only grows"),
-                only_grows,
-            ),
+            Temporal::step("the history of writes is append-only", only_grows),
         ]
     }
 }

@@ -6,7 +6,7 @@
 //! learns it again. Left out: how values are proposed and learned, which depends on the algorithm. The length is a
 //! budget: a log that has reached it grows no more.
 
-use proofmark_model_parts::{each_two, guarded, guards, renamed};
+use proofmark_model_parts::{each_two, guarded, guards};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
@@ -14,13 +14,9 @@ use proofmark_vocabulary::{
 };
 use std::fmt;
 
-const LOGS_ARE_PREFIXES: &str = renamed!(
-    "of any two committed logs, one is a prefix of the other",
-    released = "any two are prefixes of one another"
-);
-const CAN_COMMIT_FULL_LOG: &str =
-    renamed!("every server can commit a full log", released = "every server commits all that there is room for");
-const APPEND_ONLY: &str = renamed!("committed logs are append-only", released = "what is committed only grows");
+const LOGS_ARE_PREFIXES: &str = "of any two committed logs, one is a prefix of the other";
+const CAN_COMMIT_FULL_LOG: &str = "every server can commit a full log";
+const APPEND_ONLY: &str = "committed logs are append-only";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]

@@ -7,14 +7,14 @@
 mod picture;
 
 use super::consensus::{self, Consensus};
-use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of, renamed};
+use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
     BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
     Mutant, Picture, Property, Refinement, Scene, Temporal, Value,
 };
 
-const PROMISES_NEVER_DECREASE: &str = renamed!("promised ballots never decrease", released = "promises never fall");
+const PROMISES_NEVER_DECREASE: &str = "promised ballots never decrease";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -210,10 +210,9 @@ impl Model for Voting {
             Property::sometimes("can choose", |m, s| !m.chosen(s).is_empty()),
         ];
         if self.ballots > 1 {
-            properties.push(Property::sometimes(
-                renamed!("can vote for the value of an earlier ballot", released = "can keep to an earlier value"),
-                |m, s| m.voted_in_two_ballots(s, true),
-            ));
+            properties.push(Property::sometimes("can vote for the value of an earlier ballot", |m, s| {
+                m.voted_in_two_ballots(s, true)
+            }));
         }
         if self.ballots > 1 && self.values > 1 {
             properties.push(Property::sometimes("can vote for another value", |m, s| m.voted_in_two_ballots(s, false)));
@@ -315,10 +314,7 @@ impl Describe for Voting {
     fn temporal(&self) -> Vec<Temporal<Self>> {
         vec![
             Temporal::step(PROMISES_NEVER_DECREASE, promises_never_decrease),
-            Temporal::step(
-                renamed!("a chosen value never changes", released = "chosen is stable"),
-                chosen_never_changes,
-            ),
+            Temporal::step("a chosen value never changes", chosen_never_changes),
             Temporal::refinement("refines consensus", VotesChoose(self.clone(), Consensus::of(self.values))),
         ]
     }

@@ -5,7 +5,6 @@
 use super::continuation::Extended;
 use super::log::MOST_ENTRIES;
 use super::{Action, Change, Kind, Message, ProgressState, Raft, Role, Servers, State};
-use proofmark_model_parts::renamed;
 use proofmark_vocabulary::{Fairness, Temporal};
 
 /// The liveness properties, whose check keeps the state graph in memory.
@@ -25,20 +24,17 @@ pub(super) const LIVENESS: &[&str] = &[
 /// The liveness properties that need fairness.
 pub(super) const LEADS_TO: &[&str] =
     &[ELECTED, COMMITS, CATCHES_UP, JOINT_IS_LEFT, CHANGE_COMPLETES, REMOVED_STEPS_DOWN, TRANSFER_ENDS, STEPS_DOWN];
-pub(super) const ELECTED: &str =
-    renamed!("an unopposed, electable candidate is elected", released = "a leader is elected");
+pub(super) const ELECTED: &str = "an unopposed, electable candidate is elected";
 const COMMITS: &str = "an entry of a stable leader commits";
 const CATCHES_UP: &str = "a lagging follower catches up";
 const JOINT_IS_LEFT: &str = "a joint configuration is left";
 const CHANGE_COMPLETES: &str = "a membership change completes";
-pub(super) const TRANSFER_ENDS: &str = renamed!("a leadership transfer ends", released = "a transfer ends");
+pub(super) const TRANSFER_ENDS: &str = "a leadership transfer ends";
 pub(super) const REMOVED_STEPS_DOWN: &str = "a removed leader steps down";
-pub(super) const STEPS_DOWN: &str =
-    renamed!("a leader hears from a quorum or steps down", released = "a leader without a quorum steps down");
+pub(super) const STEPS_DOWN: &str = "a leader hears from a quorum or steps down";
 const CAN_ELECT: &str = "a leader can be elected";
 const CAN_COMMIT: &str = "an entry can commit";
-pub(super) const MAJORITIES_CAN_ELECT: &str =
-    renamed!("running majorities can elect a leader", released = "those that are up can elect a leader");
+pub(super) const MAJORITIES_CAN_ELECT: &str = "running majorities can elect a leader";
 
 /// The properties that a deadlock of elections violates.
 pub(super) const ALWAYS_CAN: &[&str] = &[CAN_ELECT, CAN_COMMIT, MAJORITIES_CAN_ELECT];

@@ -351,15 +351,6 @@ impl fmt::Debug for Network {
 /// The most messages that can be in flight.
 pub(super) const MOST_MESSAGES: usize = 5;
 
-// Former names, which released programs use.
-impl Message {
-    #[doc(hidden)]
-    #[inline]
-    pub const fn says_yes(self) -> bool {
-        self.flag()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

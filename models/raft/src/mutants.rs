@@ -97,7 +97,7 @@ pub(super) const MUTANTS: &[Mutant<Bug>] = &[
         .at("snapshots-joint")
         .lesson("a snapshot's configuration may be joint (etcd-io/raft e515a67)"),
     Mutant::new("nuraft-ignore-uncommitted-conf", Bug::LeaderIgnoresUncommitted)
-        .killed_by("joint quorums")
+        .killed_by("each election and commit has a quorum")
         .at("joint")
         .lesson("a new leader uses the latest configuration in its log, even if uncommitted (eBay/NuRaft#67)"),
     Mutant::new("raft-single-server-change-2015", Bug::Drop(Guard::CommittedInOwnTerm))

@@ -5,29 +5,18 @@ use super::refinement::{CommitsOneLog, ReadsOneRegister};
 use super::{
     Action, Change, Command, Entry, Guard, Kind, Message, Raft, Role, Servers, State, enabled, liveness, picture, scene,
 };
-use proofmark_model_parts::{drawn, renamed, worded};
+use proofmark_model_parts::{drawn, worded};
 use proofmark_vocabulary::{Describe, Picture, Property, Temporal};
 
-pub(super) const LOG_TERMS_NEVER_DECREASE: &str =
-    renamed!("terms never decrease within a log", released = "terms never fall within a log");
-pub(super) const MATCH_INDEX_IS_CORRECT: &str =
-    renamed!("followers have the entries up to their match index", released = "match index is truthful");
-pub(super) const DURABLE_TERM_NEVER_DECREASES: &str =
-    renamed!("the durable term never decreases", released = "durable term never falls");
-pub(super) const ONE_VOTE_PER_TERM: &str =
-    renamed!("a server sends at most one vote per term", released = "released votes are cast once a term");
-pub(super) const CANDIDATE_WON_PRE_VOTE: &str =
-    renamed!("a candidate has won its pre-vote", released = "who stands was found electable");
-pub(super) const CANDIDATE_IS_VOTER: &str =
-    renamed!("a candidate is a current or former voter", released = "who stands is a voter, or was one");
-pub(super) const RESPONSES_ARE_CORRECT: &str =
-    renamed!("responses to clients are correct", released = "answers to requests are true");
-pub(super) const TRANSFEREE_IS_CAUGHT_UP: &str = renamed!(
-    "the target of a leadership transfer has the leader's log",
-    released = "who is told to stand has the leader's log"
-);
-pub(super) const APPENDS_FIT_WINDOW: &str =
-    renamed!("appends in flight fit the window", released = "what is in flight fits the window");
+pub(super) const LOG_TERMS_NEVER_DECREASE: &str = "terms never decrease within a log";
+pub(super) const MATCH_INDEX_IS_CORRECT: &str = "followers have the entries up to their match index";
+pub(super) const DURABLE_TERM_NEVER_DECREASES: &str = "the durable term never decreases";
+pub(super) const ONE_VOTE_PER_TERM: &str = "a server sends at most one vote per term";
+pub(super) const CANDIDATE_WON_PRE_VOTE: &str = "a candidate has won its pre-vote";
+pub(super) const CANDIDATE_IS_VOTER: &str = "a candidate is a current or former voter";
+pub(super) const RESPONSES_ARE_CORRECT: &str = "responses to clients are correct";
+pub(super) const TRANSFEREE_IS_CAUGHT_UP: &str = "the target of a leadership transfer has the leader's log";
+pub(super) const APPENDS_FIT_WINDOW: &str = "appends in flight fit the window";
 
 pub(super) fn of_states(m: &Raft) -> Vec<Property<Raft>> {
     let mut properties: Vec<Property<Raft>> = vec![
@@ -575,22 +564,13 @@ impl Describe for Raft {
     fn temporal(&self) -> Vec<Temporal<Self>> {
         let mut claims = vec![
             Temporal::step("a commit is durable", commit_is_durable),
-            Temporal::step(
-                renamed!("each election and commit has a quorum", released = "joint quorums"),
-                joint_quorums,
-            ),
+            Temporal::step("each election and commit has a quorum", joint_quorums),
             Temporal::step("leader append-only", leader_appends_only),
             Temporal::step(DURABLE_TERM_NEVER_DECREASES, durable_term_never_falls),
             Temporal::step(ONE_VOTE_PER_TERM, votes_once),
             Temporal::step("votes counted are distinct voters", votes_are_of_voters),
-            Temporal::step(
-                renamed!("the commit index never decreases", released = "commit index never falls"),
-                commit_never_falls,
-            ),
-            Temporal::step(
-                renamed!("the match index never decreases", released = "match index never falls"),
-                match_never_falls,
-            ),
+            Temporal::step("the commit index never decreases", commit_never_falls),
+            Temporal::step("the match index never decreases", match_never_falls),
             Temporal::step("no server truncates at or below its commit index", committed_stays),
             Temporal::step("old-term entries are never committed by counting", commits_own_term),
             Temporal::refinement("refines replicated-log", CommitsOneLog::new(self)),

@@ -2,38 +2,28 @@
 
 use super::refinement::ServesKeys;
 use super::{ARCS, Action, Guard, NODES, Phase, Role, Sharding, State, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded, renamed};
+use proofmark_model_parts::{Few, drawn, guarded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) const ONE_NODE_SERVES: &str = "at most one node serves a key";
 pub(super) const ONE_VIEW_PER_NUMBER: &str = "one view per number";
 pub(super) const WRITES_NEVER_LOST: &str = "an acknowledged write is never lost";
 pub(super) const READS_MISS_NO_WRITE: &str = "a read misses no acknowledged write";
-pub(super) const READS_ARE_DURABLE: &str =
-    renamed!("a read returns only durable writes", released = "a read shows only what is durable");
+pub(super) const READS_ARE_DURABLE: &str = "a read returns only durable writes";
 pub(super) const STALE_VIEW_REFUSED: &str = "a stale view is refused";
 pub(super) const NO_WRITE_AFTER_LAST_COPY: &str = "no write lands between the last copy and the switch";
-pub(super) const VIEWS_NEVER_DECREASE: &str = renamed!("view numbers never decrease", released = "views only grow");
+pub(super) const VIEWS_NEVER_DECREASE: &str = "view numbers never decrease";
 pub(super) const NOT_TAKEN_BACK: &str = "a handed-off arc is not taken back in the same view";
-pub(super) const CLEAN_UP_IS_SAFE: &str = renamed!(
-    "clean-up deletes no arc that is owned or in transit",
-    released = "clean-up spares what is owned or on its way"
-);
-pub(super) const CRASHED_TAKES_NO_STEPS: &str =
-    renamed!("a crashed node takes no steps", released = "who is down does nothing");
+pub(super) const CLEAN_UP_IS_SAFE: &str = "clean-up deletes no arc that is owned or in transit";
+pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
 pub(super) const HANDOFFS_END: &str = "every handoff ends";
 pub(super) const ROUTERS_LEARN_VIEW: &str = "every router learns the newest view";
 pub(super) const WRITES_ACKNOWLEDGED: &str = "every write is acknowledged";
 pub(super) const HANDOFF_CAN_BE_ABORTED: &str = "a handoff to a dead receiver can be aborted";
-pub(super) const RECEIVER_STOPS_WAITING: &str =
-    renamed!("a receiver stops waiting for an aborted handoff", released = "an aborted handoff is given up");
+pub(super) const RECEIVER_STOPS_WAITING: &str = "a receiver stops waiting for an aborted handoff";
 pub(super) const HANDOFF_CAN_END: &str = "a handoff can end";
-const CAN_HAND_OFF_DURING_READ: &str =
-    renamed!("an arc can be handed off during a read", released = "can be handed off while it is read");
-const HANDOFFS_CAN_CHAIN: &str = renamed!(
-    "an arc's next handoff can begin before the last one has finished",
-    released = "can be handed on before the handoff is finished"
-);
+const CAN_HAND_OFF_DURING_READ: &str = "an arc can be handed off during a read";
+const HANDOFFS_CAN_CHAIN: &str = "an arc's next handoff can begin before the last one has finished";
 
 /// The liveness properties, whose check keeps the state graph in memory.
 pub(super) const LIVENESS: &[&str] = &[
@@ -99,10 +89,9 @@ pub(super) fn of_states(m: &Sharding) -> Vec<Property<Sharding>> {
         ));
     }
     if m.clean_up {
-        properties.push(Property::sometimes(
-            renamed!("can delete an arc after its handoff", released = "can clean up what was handed off"),
-            |m: &Sharding, s: &State| m.roles(s).any(|(_, _, role)| role.phase == Phase::Away && role.view > 0),
-        ));
+        properties.push(Property::sometimes("can delete an arc after its handoff", |m: &Sharding, s: &State| {
+            m.roles(s).any(|(_, _, role)| role.phase == Phase::Away && role.view > 0)
+        }));
     }
     properties
 }

@@ -25,15 +25,13 @@ mod scene;
 pub use catalogue::Bug;
 pub use message::{Message, Messages};
 
-use proofmark_model_parts::{Map, drawn, guarded, guards, mutate, renamed};
+use proofmark_model_parts::{Map, drawn, guarded, guards, mutate};
 use proofmark_model_problems::voting::{self, Voting};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal, Value};
 
-const PROMISES_NEVER_DECREASE: &str =
-    renamed!("durable promises never decrease", released = "durable promises never fall");
-const VOTED_BALLOTS_STARTED: &str =
-    renamed!("acceptors vote only in ballots that have started", released = "a ballot begins before it is voted in");
+const PROMISES_NEVER_DECREASE: &str = "durable promises never decrease";
+const VOTED_BALLOTS_STARTED: &str = "acceptors vote only in ballots that have started";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -347,7 +345,7 @@ impl Describe for SingleDecreePaxos {
         vec![
             Temporal::step(PROMISES_NEVER_DECREASE, promises_never_fall),
             Temporal::step("promises counted are for this ballot, from distinct acceptors", promises_counted),
-            Temporal::step(renamed!("a chosen value never changes", released = "chosen is stable"), chosen_is_stable),
+            Temporal::step("a chosen value never changes", chosen_is_stable),
             Temporal::refinement("refines voting", AcceptorsVote(self.clone(), self.voting())),
             self.lone_proposer(),
         ]

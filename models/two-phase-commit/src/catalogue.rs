@@ -31,7 +31,7 @@ pub enum Bug {
 }
 
 /// The liveness properties, whose check keeps the state graph in memory.
-const LIVENESS: &[&str] = &["AC4", "AC5 termination", NON_BLOCKING];
+const LIVENESS: &[&str] = &["AC4 non-triviality", "AC5 termination", NON_BLOCKING];
 
 /// Name of the property that a single coordinator violates.
 const NON_BLOCKING: &str = "non-blocking";
@@ -73,7 +73,7 @@ impl Catalogued for TwoPhase {
             .killed_by(ANNOUNCES_DECISION)
             .lesson("the coordinator must not answer with an abort while it has a record of the commit"),
         Mutant::new("vote-ignored", Bug::Never(Guard::VoteSent))
-            .killed_by("AC4")
+            .killed_by("AC4 non-triviality")
             .lesson("a coordinator that ignores the votes can only abort"),
         Mutant::new("commit-ignored", Bug::Never(Guard::CommitSent))
             .killed_by("AC5 termination")

@@ -32,16 +32,14 @@ mod scene;
 
 pub use catalogue::Bug;
 
-use proofmark_model_parts::{Map, drawn, guarded, guards, renamed, worded};
+use proofmark_model_parts::{Map, drawn, guarded, guards, worded};
 use proofmark_model_problems::transaction_commit::{self, Phase, TransactionCommit};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal};
 
-const CRASHED_TAKES_NO_STEPS: &str = renamed!("a crashed node takes no steps", released = "who is down does nothing");
-const FORGETS_SAFELY: &str =
-    renamed!("the coordinator forgets a decision only when that is safe", released = "log forgets safely");
-const ANNOUNCES_DECISION: &str =
-    renamed!("only the decided outcome is announced", released = "what is told is decided");
+const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
+const FORGETS_SAFELY: &str = "the coordinator forgets a decision only when that is safe";
+const ANNOUNCES_DECISION: &str = "only the decided outcome is announced";
 
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
@@ -378,7 +376,7 @@ impl TwoPhase {
         ]);
         fairness.push(self.fairness_of("TMCommit", Action::TmCommit));
         let all_committed = |m: &Self, s: &State| m.all(s, |phase| phase == Phase::Committed);
-        let name = renamed!("AC4 non-triviality", released = "AC4");
+        let name = "AC4 non-triviality";
         Temporal::leads_to(name, |_, _| true, move |m, s| all_committed(m, s) || has_given_up(m, s), fairness)
     }
 

@@ -107,7 +107,7 @@ pub(super) fn clauses(m: &TwoPhase, claim: &str, s: &State) -> Vec<Clause> {
             let is_prepared = all("is prepared", &|p| phase(p) == Phase::Prepared);
             [decided("something", s.tm_state != Decision::Open), is_prepared].concat()
         }
-        "AC4" => {
+        "AC4 non-triviality" => {
             let has_given_up = has_given_up(m, s);
             all("has committed, or somebody has given up", &|p| has_given_up || phase(p) == Phase::Committed)
         }

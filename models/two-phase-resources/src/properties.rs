@@ -1,7 +1,7 @@
 //! The properties. Each invariant is stated for one resource.
 
 use super::{Action, Kind, Message, Phase, State, TwoPhaseResources, scene};
-use proofmark_model_parts::{each, renamed};
+use proofmark_model_parts::each;
 use proofmark_vocabulary::{Clause, Fairness, Property, Temporal};
 
 pub(super) fn of_states() -> Vec<Property<TwoPhaseResources>> {
@@ -104,8 +104,6 @@ pub(super) const AGREEMENT: &str = "AC1 agreement";
 pub(super) const COMMIT_VALIDITY: &str = "AC3 commit validity";
 pub(super) const TERMINATION: &str = "AC5 termination";
 pub(super) const ANNOUNCED_COMMIT_IS_DURABLE: &str = "an announced commit is durable until it is carried out";
-pub(super) const NO_ABORT_IF_COMMIT_POSSIBLE: &str =
-    renamed!("no abort is sent for a prepared transaction that can commit", released = "no abort threatens a commit");
+pub(super) const NO_ABORT_IF_COMMIT_POSSIBLE: &str = "no abort is sent for a prepared transaction that can commit";
 pub(super) const NO_ID_USED_TWICE: &str = "no ID is used twice";
-const CAN_LEAVE_AN_ORPHAN: &str =
-    renamed!("can leave a prepared transaction that the coordinator does not know", released = "can leave an orphan");
+const CAN_LEAVE_AN_ORPHAN: &str = "can leave a prepared transaction that the coordinator does not know";

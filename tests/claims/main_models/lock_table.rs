@@ -67,19 +67,19 @@ const FEATURES: &[Feature] = &[
 ];
 
 const REFUTATIONS: &[Refutation] = &[
-    upgraders_deadlock("can always come to rest"),
+    upgraders_deadlock("can always become quiescent"),
     upgraders_deadlock("every deadlock is resolved"),
-    upgraders_deadlock("every cycle of waits is gone"),
-    upgraders_deadlock("every waiter is granted, times out or is cancelled: owner 1"),
-    upgraders_deadlock("every waiter is granted, times out or is cancelled: owner 2"),
+    upgraders_deadlock("a deadlock ends if its youngest owner is 1"),
+    upgraders_deadlock("waiter 1 is granted, times out or is cancelled"),
+    upgraders_deadlock("waiter 2 is granted, times out or is cancelled"),
     upgraders_deadlock("a released lock is freed: owner 1"),
     upgraders_deadlock("a released lock is freed: owner 2"),
     Refutation::of("can be granted an upgrade").mutant("refuses-to-wait"),
-    Refutation::of("can serve the writer next").mutant("refuses-to-wait"),
+    Refutation::of("a writer can be granted while a reader waits").mutant("refuses-to-wait"),
     Refutation::of("can wait in a cycle").mutant("refuses-to-wait"),
     Refutation::of("can take the key from a woken waiter").at("eventual").mutant("refuses-to-wait"),
-    Refutation::of("can block a writer by a group").mutant("refuses-to-share"),
-    Refutation::of("can intend to write together").at("modes").mutant("refuses-to-share"),
+    Refutation::of("a writer can wait for several readers").mutant("refuses-to-share"),
+    Refutation::of("several owners can hold intention-exclusive locks").at("modes").mutant("refuses-to-share"),
     Refutation::of("can join with a new generation").set("owners=2").mutant("joiner-keeps-generation"),
 ];
 
@@ -93,10 +93,10 @@ fn no_general_claim_of_progress_holds_beside_a_permanent_deadlock() {
     for claim in [
         "every deadlock is resolved",
         "every waiter is granted",
-        "every waiter is granted, times out or is cancelled: owner 1",
-        "every waiter is granted, times out or is cancelled: owner 2",
+        "waiter 1 is granted, times out or is cancelled",
+        "waiter 2 is granted, times out or is cancelled",
         "a released lock",
-        "can always come to rest",
+        "can always become quiescent",
     ] {
         let shown = judged.properties.iter().filter(|property| property.name.starts_with(claim));
         let mut verdicts: Vec<_> = shown.map(|property| property.verdict).collect();

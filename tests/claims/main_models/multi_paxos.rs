@@ -40,7 +40,7 @@ const FEATURES: &[Feature] = &[
 ];
 
 const REFUTATIONS: &[Refutation] = &[
-    Refutation::of("all can learn a value").set("commands=0"),
+    Refutation::of("all servers can learn a value").set("commands=0"),
     // The only possible stop sign names the same voter again.
     Refutation::of("new voters can choose a value").at("stop").set("servers=1"),
 ];

@@ -15,7 +15,7 @@ const fn removed_leader_blocks_elections(property: &'static str) -> Story {
 const STORIES: &[Story] = &[
     removed_leader_blocks_elections("a leader can be elected"),
     removed_leader_blocks_elections("an entry can commit"),
-    removed_leader_blocks_elections("those that are up can elect a leader"),
+    removed_leader_blocks_elections("running majorities can elect a leader"),
     Story::of_mutant("raft-fig8-commit-old-term")
         .reduced_by("candidates=second-and-last")
         .steps(&["takes a request", "takes a request", "AppendEntries of term 3*[request * of term 1]", "commits"])

@@ -32,7 +32,7 @@ const STORIES: &[Story] = &[
 const FEATURES: &[Feature] = &[
     Feature::size("participants"),
     Feature::size("coordinators"),
-    Feature::reaches("transactions", "can be in each other's way").unless(&["1"]),
+    Feature::reaches("transactions", "transactions can conflict").unless(&["1"]),
     Feature::fires("crashes", &["Crash", "Restart"]),
     Feature::fires("suspicions", &["Suspect"]),
     Feature::fires("read-only", &["VoteReadOnly"]),
@@ -44,16 +44,16 @@ const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can abort by vote").mutant("never-decides"),
     Refutation::of("can abort by timeout").mutant("never-decides"),
     Refutation::of("can report an abort").mutant("never-decides"),
-    Refutation::of("can commit with a reader").mutant("never-decides"),
-    Refutation::of("can finish another's commit").mutant("never-decides").at("takeover"),
+    Refutation::of("can commit with a read-only participant").mutant("never-decides"),
+    Refutation::of("a new coordinator can finish a commit").mutant("never-decides").at("takeover"),
     Refutation::of("can commit in one phase").mutant("never-locks"),
-    Refutation::of("can commit all").mutant("never-locks").at("contention"),
-    Refutation::of("can be in each other's way").mutant("never-locks").at("contention"),
+    Refutation::of("can commit all transactions").mutant("never-locks").at("contention"),
+    Refutation::of("transactions can conflict").mutant("never-locks").at("contention"),
     Refutation::of("can report a commit").mutant("commit-unreported").set("one-phase=false"),
     Refutation::of("can leave the outcome of a commit unknown")
         .mutant("lost-connection-reported-as-abort")
         .set("one-phase=false"),
-    Refutation::of("can recover in doubt").mutant("outcome-ignored-after-restart"),
+    Refutation::of("a participant can commit after it restarts in doubt").mutant("outcome-ignored-after-restart"),
 ];
 
 /// Returns the story of participants that have all voted yes, and keep their locks while the coordinator is down.

@@ -28,8 +28,8 @@ const FEATURES: &[Feature] = &[
 
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can fail over after a crash").mutant("never-takes-over"),
-    Refutation::of("can fail over while held").mutant("never-takes-over"),
-    Refutation::of("can tell a grant of an earlier master").mutant("never-takes-over"),
+    Refutation::of("can fail over while the lock is held").mutant("never-takes-over"),
+    Refutation::of("can announce a grant of an earlier master").mutant("never-takes-over"),
     Refutation::of("can fail over on a wrong suspicion while the old master acts").mutant("never-takes-over").at("ci"),
     Refutation::of("can commit by a second coordinator").mutant("never-takes-over").at("ci"),
     Refutation::of("can have a deposed master's late grant on its way").mutant("never-takes-over").at("wrong"),
@@ -38,7 +38,7 @@ const REFUTATIONS: &[Refutation] = &[
         .at("transaction"),
     Refutation::of("a paused holder is fenced off").mutant("drop-sequencer-not-past").set("crashes=0"),
     Refutation::of("the lock can always be free again").mutant("never-revokes"),
-    Refutation::of("all can still decide").mutant("2pc-coordinator-crash-blocks"),
+    Refutation::of("all participants can still decide").mutant("2pc-coordinator-crash-blocks"),
     Refutation::of("can hold the lock").mutant("appends-ignored"),
     Refutation::of("can commit").mutant("appends-ignored"),
     Refutation::of("can abort by vote").mutant("appends-ignored"),

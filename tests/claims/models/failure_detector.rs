@@ -22,16 +22,16 @@ const STORIES: &[Story] = &[
         .steps(&["node 0 crashes", "node 1 suspects", "node 0 joins", "node 1 finds node 0 dead"])
         .ends_with(&["restarted = {0}", "table[0][0] = *alive 1*", "table[1][0] = *dead 1*"]),
     removed_each_other("eventual accuracy"),
-    removed_each_other("who is up can be alive everywhere"),
+    removed_each_other("all nodes can come to consider a running node alive"),
     removed_each_other("live nodes agree on every node"),
     stays_dead("eventual accuracy"),
-    stays_dead("who is up can be alive everywhere"),
+    stays_dead("all nodes can come to consider a running node alive"),
     stays_dead("live nodes agree on every node"),
-    added_back_once("a rumour about an incarnation never changes a later one, nor re-adds a removed member"),
+    added_back_once("an old rumour neither overrides a later incarnation nor re-adds a removed member"),
     added_back_once("dead is final for an incarnation"),
     added_back_for_ever("live nodes agree on every node"),
     added_back_for_ever("strong completeness"),
-    added_back_for_ever("a crashed node leaves every list"),
+    added_back_for_ever("a crashed node is removed from every member list"),
 ];
 
 const EACH_ADDS_IT_BACK: &[&str] = &[
@@ -72,7 +72,7 @@ const FEATURES: &[Feature] = &[
     Feature::size("nodes"),
     Feature::fires("helpers", &["Reach", "Relay", "Fail"]),
     Feature::reaches("wrong-timeouts", "can refute a wrong suspicion"),
-    Feature::reaches("false-deaths", "can be found dead wrongly"),
+    Feature::reaches("false-deaths", "a running node can be declared dead"),
     Feature::fires("crashes", &["Crash"]),
     Feature::fires("restarts", &["Restart", "Join"]),
     Feature::fires("late", &["Delay", "Deliver"]),
@@ -87,9 +87,9 @@ const FEATURES: &[Feature] = &[
 
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can refute a wrong suspicion").mutant("refutes-in-place"),
-    Refutation::of("can be saved by an indirect probe").mutant("asks-nobody"),
-    Refutation::of("can be found dead wrongly").mutant("suspicion-never-expires").at("false-death"),
-    Refutation::of("can find a crashed node").mutant("suspicion-never-expires"),
+    Refutation::of("an indirect probe can prevent a suspicion").mutant("asks-nobody"),
+    Refutation::of("a running node can be declared dead").mutant("suspicion-never-expires").at("false-death"),
+    Refutation::of("can detect a crashed node").mutant("suspicion-never-expires"),
     // A restarted node that has never heard of the crashed one has not removed it.
     Refutation::of("can remove a crashed node").mutant("suspicion-never-expires").at("rejoin").set("nodes=2 crashes=2"),
     // A restart that nobody notices does not count.

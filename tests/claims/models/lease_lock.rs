@@ -55,12 +55,12 @@ const FEATURES: &[Feature] = &[
 ];
 
 const REFUTATIONS: &[Refutation] = &[
-    Refutation::of("the lock can come free").mutant("lock-setnx-then-expire"),
-    Refutation::of("can fence a paused holder off").mutant("drop-not-too-small"),
-    Refutation::of("can pass the lock on").mutant("refuses-requests"),
-    Refutation::of("can grant what nobody waits for").mutant("refuses-requests"),
+    Refutation::of("the lock can become free").mutant("lock-setnx-then-expire"),
+    Refutation::of("a paused holder's operation can be refused").mutant("drop-not-too-small"),
+    Refutation::of("the resource can serve two different clients").mutant("refuses-requests"),
+    Refutation::of("can grant a request that its client has abandoned").mutant("refuses-requests"),
     Refutation::of("can lose the lease while paused").at("paused").mutant("refuses-requests"),
-    Refutation::of("can arrive after the lease").at("delayed").mutant("refuses-requests"),
+    Refutation::of("an operation can arrive after its lease ends").at("delayed").mutant("refuses-requests"),
     Refutation::of("can crash while holding").at("crash").mutant("refuses-requests"),
     Refutation::of("can hold while a server is down").at("redlock-durable").mutant("refuses-requests"),
 ];

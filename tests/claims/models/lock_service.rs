@@ -66,16 +66,22 @@ const FEATURES: &[Feature] = &[
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("the lock can always become free").at("queue").set("clients=2").mutant("expiry-keeps-lock"),
     Refutation::of("can be granted after a wait").at("duplicates").set("attempts=1").mutant("release-serves-nobody"),
-    Refutation::of("can fail over while held").set("clients=1 crashes=0").mutant("refuses-renewals"),
-    Refutation::of("can fence off a paused holder").at("duplicates").set("attempts=1").mutant("drop-sequencer-current"),
+    Refutation::of("can fail over while the lock is held").set("clients=1 crashes=0").mutant("refuses-renewals"),
+    Refutation::of("can fence off a former holder's late request")
+        .at("duplicates")
+        .set("attempts=1")
+        .mutant("drop-sequencer-current"),
     Refutation::of("can wait for the lock-delay")
         .at("faults")
         .set("losses=0 crashes=0 failovers=0")
         .mutant("chubby-lock-delay"),
     Refutation::of("can share").at("shared").mutant("refuses-requests"),
-    Refutation::of("can block a writer by a group").at("group").set("crashes=0").mutant("grants-what-is-held"),
-    Refutation::of("can serve the writer next").at("group").set("crashes=0").mutant("grants-what-is-held"),
-    Refutation::of("can be told before it sleeps").at("watch").mutant("grants-what-is-held"),
+    Refutation::of("a writer can wait for several readers").at("group").set("crashes=0").mutant("grants-what-is-held"),
+    Refutation::of("a writer can be granted while a reader waits")
+        .at("group")
+        .set("crashes=0")
+        .mutant("grants-what-is-held"),
+    Refutation::of("a waiter can be notified before it sleeps").at("watch").mutant("grants-what-is-held"),
 ];
 
 const SENDS: &str = "client 0 sends a request to the resource";

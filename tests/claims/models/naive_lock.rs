@@ -51,7 +51,7 @@ const FEATURES: &[Feature] = &[
 
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can crash while holding").at("crash").mutant("grants-without-key"),
-    Refutation::of("can fail over while held").at("synchronous").mutant("grants-without-key"),
+    Refutation::of("can fail over while the lock is held").at("synchronous").mutant("grants-without-key"),
 ];
 
 const fn stranger_deletes(story: Story) -> Story {
@@ -95,4 +95,4 @@ const GRANT_KEPT: &str = "a grant is never lost";
 const OWNER_RELEASES: &str = "only the owner releases";
 const REFINES: &str = "refines mutual-exclusion";
 const CRASHED_FREED: &str = "a crashed holder's lock is freed";
-const WAITER_ENDS: &str = "every waiter is granted, times out or is cancelled";
+const WAITER_ENDS: &str = "waiter 0 is granted, times out or is cancelled";

@@ -95,7 +95,7 @@ const REFUTATIONS: &[Refutation] = &[
     Refutation::of("a gap is filled with a no-op").mutant("reports-nothing").set("servers=2 replicas=1 slots=2"),
     Refutation::of("an acceptor accepts a ballot that it has not promised").mutant("paxos-accept-needs-equal-ballot"),
     Refutation::of("every log is trimmed").mutant("ignores-accepted").at("alone"),
-    Refutation::of("a promise comes from one that has trimmed").mutant("ignores-accepted").at("trim"),
+    Refutation::of("an acceptor promises after trimming its log").mutant("ignores-accepted").at("trim"),
 ];
 
 #[test]

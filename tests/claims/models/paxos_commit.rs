@@ -42,7 +42,7 @@ const FEATURES: &[Feature] = &[
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("AC5 termination").mutant("only-first-leader-commits"),
     Refutation::of("a later leader adopts the vote of a resource manager").mutant("presumes-abort"),
-    Refutation::of("a commit is found by a later leader").mutant("presumes-abort"),
+    Refutation::of("can commit with votes that later ballots choose").mutant("presumes-abort"),
     Refutation::of("can commit while an acceptor is down").mutant("waits-for-all-acceptors"),
     Refutation::of("can commit although the first leader is down").mutant("only-first-leader-commits"),
     Refutation::of("can commit").mutant("proposals-ignored"),

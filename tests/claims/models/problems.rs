@@ -23,14 +23,14 @@ pub(super) const OWNERSHIP: Claims = Claims {
     model: "ownership",
     stories: &[],
     features: &[Feature::size("nodes"), Feature::size("keys"), Feature::size("writes")],
-    refutations: &[Refutation::of("can be between two nodes").mutant("never-acknowledges")],
+    refutations: &[Refutation::of("a written key can be without an owner").mutant("never-acknowledges")],
 };
 
 pub(super) const REGISTER: Claims = Claims {
     model: "register",
     stories: &[],
     features: &[Feature::size("clients"), Feature::size("values"), Feature::size("writes"), Feature::size("gets")],
-    refutations: &[Refutation::of("all is written that there is room for").mutant("loses-a-write")],
+    refutations: &[Refutation::of("the maximum number of writes is reachable").mutant("loses-a-write")],
 };
 
 pub(super) const REPLICATED_LOG: Claims = Claims {
@@ -48,7 +48,7 @@ pub(super) const VOTING: Claims = Claims {
     stories: &[],
     features: &[Feature::size("acceptors"), Feature::size("values"), Feature::size("ballots"), Feature::size("quorum")],
     refutations: &[
-        Refutation::of("can keep to an earlier value").mutant("never-votes"),
+        Refutation::of("can vote for the value of an earlier ballot").mutant("never-votes"),
         Refutation::of("can vote for another value").mutant("never-votes"),
     ],
 };

@@ -42,11 +42,13 @@ const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can hand an arc off").mutant("copies-ignored"),
     Refutation::of("can acknowledge a write while its arc is copied").mutant("copies-ignored"),
     Refutation::of("can have a request on its way to an old owner").mutant("copies-ignored"),
-    Refutation::of("can be handed off while it is read").mutant("copies-ignored").at("read"),
-    Refutation::of("can be handed on before the handoff is finished").mutant("copies-ignored").at("back"),
+    Refutation::of("an arc can be handed off during a read").mutant("copies-ignored").at("read"),
+    Refutation::of("an arc's next handoff can begin before the last one has finished")
+        .mutant("copies-ignored")
+        .at("back"),
     Refutation::of("can hand an arc back").mutant("copies-ignored").at("back"),
     Refutation::of("can abort a handoff half way").mutant("copies-ignored").at("back"),
     Refutation::of("can hand an arc to a third node once a handoff was aborted").mutant("copies-ignored").at("chain"),
     Refutation::of("can resume a handoff whose receiver has crashed half way").mutant("copies-ignored").at("crash"),
-    Refutation::of("can clean up what was handed off").mutant("copies-ignored").at("clean-up"),
+    Refutation::of("can delete an arc after its handoff").mutant("copies-ignored").at("clean-up"),
 ];

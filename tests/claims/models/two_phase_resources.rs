@@ -26,5 +26,7 @@ const STORIES: &[Story] = &[
 const FEATURES: &[Feature] =
     &[Feature::size("resources"), Feature::size("transactions"), Feature::fires("crashes", &["Restart"])];
 
-const REFUTATIONS: &[Refutation] =
-    &[Refutation::of("can commit").mutant("never-votes"), Refutation::of("can leave an orphan").mutant("never-votes")];
+const REFUTATIONS: &[Refutation] = &[
+    Refutation::of("can commit").mutant("never-votes"),
+    Refutation::of("can leave a prepared transaction that the coordinator does not know").mutant("never-votes"),
+];

@@ -1,15 +1,15 @@
 //! Classifies panics by their message, which is the only way in which loom 0.7 and shuttle 0.8 report failures.
 
 /// The evidence of a history that the judge refuses.
-pub const HISTORIES: &str = "the model explains every history";
+pub const HISTORIES: &str = "the model allows every history";
 /// The evidence of a deadlock or of a wake-up that is lost.
-pub const NO_DEADLOCK: &str = "no thread sleeps for ever";
+pub const NO_DEADLOCK: &str = "no thread blocks for ever";
 /// The evidence of two accesses of which neither happens before the other.
 pub const RACES: &str = "there is no data race";
 /// The evidence of leaked memory, or of a message that is never received.
-pub const LEAKS: &str = "nothing is left behind";
+pub const LEAKS: &str = "nothing is leaked";
 /// The evidence of a process that dies without a report.
-pub const NO_ABORT: &str = "the process lives";
+pub const NO_ABORT: &str = "the process does not abort";
 /// The evidence of any other panic.
 pub const ASSERTIONS: &str = "the case's own assertions hold";
 

@@ -146,7 +146,7 @@ impl<'a> Attempt<'a> {
         recorded: &BTreeSet<String>,
     ) -> TraceResult {
         let Self { search, explained, tally, failure } = self;
-        let mut found = Conformance::new(name, Link::L2, 1, events as u64);
+        let mut found = Conformance::new(name, Link::TraceValidation, 1, events as u64);
         if let (Some(failure), Some(event)) = (&failure, search.latest_event()) {
             found.verdict = failure.verdict;
             found.divergence = Some(FoundDivergence {

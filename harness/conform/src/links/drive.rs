@@ -49,7 +49,7 @@ pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Lin
     while !watch.interrupted() && driver.retry_undriven() {}
     driver.retry_from_other_starts(&start, watch);
 
-    let mut found = Conformance::new(S::NAME, Link::L3, runs, driver.events);
+    let mut found = Conformance::new(S::NAME, Link::ModelDrivenTests, runs, driver.events);
     found.mutant = plan.mutant.map(ToOwned::to_owned);
     found.witnessed = driver.witnessed();
     found.left_out = driver.left_out();

@@ -50,9 +50,9 @@ impl Plan<'_> {
     /// Returns whether runs that these links judge compare recoveries. A planted bug that omits a record also makes a
     /// checkpoint differ from the log. So that it keeps its own evidence, only mutants that name this one are checked.
     pub(crate) fn checks_recovery<B>(&self, links: &[Link], mutants: &[CodeMutant<B>]) -> bool {
-        let names_it = |mutant: &CodeMutant<B>| mutant.expected.contains(&(Link::L2, SAME_RECOVERY));
+        let names_it = |mutant: &CodeMutant<B>| mutant.expected.contains(&(Link::TraceValidation, SAME_RECOVERY));
         let planted = mutants.iter().find(|mutant| Some(mutant.name) == self.mutant);
-        links.contains(&Link::L2) && self.guard.is_none() && planted.is_none_or(names_it)
+        links.contains(&Link::TraceValidation) && self.guard.is_none() && planted.is_none_or(names_it)
     }
 }
 
@@ -63,7 +63,7 @@ pub type LinkResult = (Conformance, Option<(String, Saved)>);
 pub trait Links: Send + Sync {
     /// Returns the available links in order, without the check of interleavings.
     fn offered(&self) -> Vec<Link> {
-        vec![Link::L1, Link::L2, Link::L3, Link::L5]
+        vec![Link::Refinement, Link::TraceValidation, Link::ModelDrivenTests, Link::ClientHistories]
     }
 
     /// Checks the simulated runs of the plan's seeds by these links. `watch` receives the progress, and may
@@ -263,15 +263,15 @@ impl<S: Linked> Run<S> {
     pub(super) fn judge(&self, links: &[Link]) -> (Vec<Failure>, TraceCoverage) {
         let mut faults = Vec::new();
         let mut found = TraceCoverage::default();
-        if links.contains(&Link::L2) {
+        if links.contains(&Link::TraceValidation) {
             match judge_trace::<S>(&self.built.mapping, &self.observation) {
                 Ok(validated) => found = validated,
                 Err(fault) => faults.push(fault),
             }
         }
-        if links.contains(&Link::L5) && self.cut && S::comes_to_rest() {
+        if links.contains(&Link::ClientHistories) && self.cut && S::comes_to_rest() {
             faults.push(Failure {
-                link: Link::L5,
+                link: Link::ClientHistories,
                 evidence: QUIESCENCE.to_owned(),
                 at: None,
                 event: None,
@@ -281,7 +281,7 @@ impl<S: Linked> Run<S> {
                 ),
                 certain: true,
             });
-        } else if links.contains(&Link::L5) {
+        } else if links.contains(&Link::ClientHistories) {
             faults.extend(judge_history::<S>(&self.built.cluster.system().service(), &self.observation).err());
         }
         (faults, found)
@@ -310,7 +310,7 @@ impl<S: Linked> Links for LinksOf<S> {
 
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError> {
         let started = Instant::now();
-        let mut found = Conformance::new(S::NAME, Link::L1, 0, 0);
+        let mut found = Conformance::new(S::NAME, Link::Refinement, 0, 0);
         for bound in S::bounds().iter().filter(|bound| bound.profile == Profile::Ci) {
             let built = build::<S>(&bound.constants, plan)?;
             let options = Options { fail_fast: true, ..Options::default() };
@@ -400,7 +400,7 @@ impl<S: Linked> Links for LinksOf<S> {
         let (system, trace) = read::<S>(shown, text)?;
         let mapping = system.mapping();
         let steps = trace.lines.len() as u64;
-        let mut found = Conformance::new(S::NAME, Link::L2, 1, steps);
+        let mut found = Conformance::new(S::NAME, Link::TraceValidation, 1, steps);
         match trace::validate(&mapping, &trace.lines, &trace.nodes) {
             Ok(_) if steps == 0 => found.verdict = ConformVerdict::Vacuous,
             Ok(validated) => {
@@ -463,7 +463,7 @@ fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Tally
 fn add_failures(judged: &mut Tally, faults: Vec<Failure>) {
     for Failure { link, evidence, event, why, certain, .. } in faults {
         if certain {
-            let property = if link == Link::L2 { EXPLAINED.to_owned() } else { evidence.clone() };
+            let property = if link == Link::TraceValidation { EXPLAINED.to_owned() } else { evidence.clone() };
             let found =
                 FoundDivergence { property, evidence, event, explanation: Some(why), ..FoundDivergence::default() };
             judged.divergences.insert(link, found);
@@ -499,8 +499,8 @@ mod tests {
             certain,
         };
         let mut judged = Tally::default();
-        add_failures(&mut judged, vec![fault(Link::L2, false), fault(Link::L5, true)]);
-        assert_eq!(Vec::from_iter(judged.incomplete), [Link::L2]);
-        assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::L5]);
+        add_failures(&mut judged, vec![fault(Link::TraceValidation, false), fault(Link::ClientHistories, true)]);
+        assert_eq!(Vec::from_iter(judged.incomplete), [Link::TraceValidation]);
+        assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::ClientHistories]);
     }
 }

@@ -82,7 +82,7 @@ fn still_diverges<S: Linked>(
 ) -> Option<Vec<Event<S::Core>>> {
     let (states, mut events) = follow(built, events);
     let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    if target.link == Link::L5 {
+    if target.link == Link::ClientHistories {
         let found = judge_history::<S>(&built.cluster.system().service(), &observation).err()?;
         return found.certain.then_some(events);
     }
@@ -138,7 +138,7 @@ fn to_counterexample<S: Linked>(
     let steps: Vec<_> = actions.zip(&states).map(|(event, state)| step(event, state)).collect();
     let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
     let (property, kind, found) = match target.link {
-        Link::L5 => {
+        Link::ClientHistories => {
             (LINEARIZABLE, "history", judge_history::<S>(&built.cluster.system().service(), &observation).err())
         }
         _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &observation).err()),
@@ -156,7 +156,8 @@ fn to_counterexample<S: Linked>(
     };
     let found = Counterexample { steps, back_to: None, explanation };
     let kept = counterexample_file::keep(&check_request, property, kind, found);
-    let drawing = (target.link == Link::L5).then(|| draw_history::<S>(&built.cluster.system().service(), &observation));
+    let drawing = (target.link == Link::ClientHistories)
+        .then(|| draw_history::<S>(&built.cluster.system().service(), &observation));
     Shrunk { kept, drawing: drawing.flatten() }
 }
 

@@ -152,18 +152,18 @@ impl Seeds<'_> {
         found.seconds = seconds;
         found.divergence = tally.divergences.remove(&link);
         found.count_faults(&self.faults, &tally.fired);
-        if link == Link::L2 {
+        if link == Link::TraceValidation {
             found.left_out = tally.left_out();
             found.compared = tally.validated.compared;
             if found.divergence.is_none() {
                 found.count_actions(&self.kinds, tally.validated.witnessed, plan.expects_coverage());
             }
         }
-        if link == Link::L5 && tally.ended_early > 0 {
+        if link == Link::ClientHistories && tally.ended_early > 0 {
             found.left_out.insert("guided runs that ended too early for this link", tally.ended_early);
         }
         found.verdict = match found.divergence {
-            Some(_) if link == Link::L2 => ConformVerdict::Diverged,
+            Some(_) if link == Link::TraceValidation => ConformVerdict::Diverged,
             Some(_) => ConformVerdict::Violated,
             None if stopped || tally.incomplete.contains(&link) => ConformVerdict::Incomplete,
             None if plan.expects_coverage() && found.lacks_coverage() => ConformVerdict::Vacuous,
@@ -211,7 +211,7 @@ impl Tally {
     /// precedence.
     pub(crate) fn add_recovery<C: Core>(&mut self, check: Option<RecoveryCheck<'_, C>>) {
         if let Some(divergence) = check.and_then(RecoveryCheck::finish) {
-            self.offer(Link::L2, &|| divergence.clone());
+            self.offer(Link::TraceValidation, &|| divergence.clone());
         }
     }
 
@@ -262,7 +262,11 @@ mod tests {
         let found = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(|| {
             let shrink = &|_: &_, _, _: &_| Ok(None);
             let seeds = Seeds { system: "test", kinds: Vec::new(), faults: Vec::new(), judge: &judge, shrink };
-            seeds.judge(&Plan { seeds: 0..100, ..Plan::default() }, &[Link::L2, Link::L5], &())
+            seeds.judge(
+                &Plan { seeds: 0..100, ..Plan::default() },
+                &[Link::TraceValidation, Link::ClientHistories],
+                &(),
+            )
         });
         (found.unwrap().into_iter().map(|(found, _)| found).collect(), asked.into_inner().unwrap())
     }
@@ -274,9 +278,10 @@ mod tests {
 
     #[test]
     fn a_link_is_not_asked_about_seeds_after_its_first_divergence() {
-        let (found, asked) = judge(|seed| Ok(diverging(&[(Link::L2, seed >= 1), (Link::L5, seed >= 3)])));
-        let both = vec![Link::L2, Link::L5];
-        assert_eq!(asked, [both.clone(), both, vec![Link::L5], vec![Link::L5]]);
+        let (found, asked) =
+            judge(|seed| Ok(diverging(&[(Link::TraceValidation, seed >= 1), (Link::ClientHistories, seed >= 3)])));
+        let both = vec![Link::TraceValidation, Link::ClientHistories];
+        assert_eq!(asked, [both.clone(), both, vec![Link::ClientHistories], vec![Link::ClientHistories]]);
         let ends: Vec<_> =
             found.iter().map(|found| (found.verdict, found.runs, found.divergence.as_ref().unwrap().seed)).collect();
         assert_eq!(ends, [(ConformVerdict::Diverged, 2, Some(1)), (ConformVerdict::Violated, 4, Some(3))]);
@@ -286,7 +291,10 @@ mod tests {
     fn a_guided_search_depends_neither_on_threads_nor_on_links_nor_on_its_length() {
         let judge = |course: &Course, _: &[Link]| {
             let fork = course.forks[course.forks.len() - 1];
-            let found = diverging(&[(Link::L2, fork.seed.is_multiple_of(5)), (Link::L5, course.forks.len() > 4)]);
+            let found = diverging(&[
+                (Link::TraceValidation, fork.seed.is_multiple_of(5)),
+                (Link::ClientHistories, course.forks.len() > 4),
+            ]);
             Ok(Tally { steps: fork.seed % 100, features: [(fork.seed % 50, fork.events + 1)].into(), ..found })
         };
         let search = |threads, links: &[Link], runs| {
@@ -298,14 +306,14 @@ mod tests {
                 (found.runs as u64, found.steps, found.divergence.unwrap().at)
             })
         };
-        let found = search(1, &[Link::L2, Link::L5], 10_000);
+        let found = search(1, &[Link::TraceValidation, Link::ClientHistories], 10_000);
         assert_eq!(found.2, format!("guided run {}", found.0));
-        assert_eq!(search(4, &[Link::L5], found.0), found);
+        assert_eq!(search(4, &[Link::ClientHistories], found.0), found);
     }
 
     #[test]
     fn a_limit_in_one_run_makes_only_its_link_incomplete() {
-        let cut = |seed| (seed == 40).then_some(Link::L5).into_iter().collect();
+        let cut = |seed| (seed == 40).then_some(Link::ClientHistories).into_iter().collect();
         let (found, _) = judge(|seed| Ok(Tally { incomplete: cut(seed), ..diverging(&[]) }));
         let ends: Vec<_> = found.iter().map(|found| (found.verdict, found.runs)).collect();
         assert_eq!(ends, [(ConformVerdict::Ok, 100), (ConformVerdict::Incomplete, 100)]);

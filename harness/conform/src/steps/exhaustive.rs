@@ -76,7 +76,7 @@ pub(super) fn refine<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<
 /// Runs the model-driven tests: compares the steps that the model allows with those of the code.
 pub(super) fn drive<P: Protocol>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
     let (cluster, judgement) = explore::<P>(plan, TAKES_ALL, watch)?;
-    let mut found = Conformance::new(P::NAME, Link::L3, 0, 0);
+    let mut found = Conformance::new(P::NAME, Link::ModelDrivenTests, 0, 0);
     let (mut taken, mut left_out) = (Counts::default(), Counts::default());
     cluster.judge().each_options(|node| {
         found.runs += usize::from(node.events > 0);

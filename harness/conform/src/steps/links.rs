@@ -88,7 +88,9 @@ fn with_runs<P: Protocol>(plan: &Plan<'_>, search: &dyn Fn(&Seeds<'_>) -> LinkRe
         judge: &|course, links| {
             Ok(judge(&cluster::<P>(plan, course.seed)?, course, links, plan.checks_recovery(links, P::MUTANTS)))
         },
-        shrink: &|course, link, _| if link == Link::L2 { shrunk_counterexample::<P>(plan, course) } else { Ok(None) },
+        shrink: &|course, link, _| {
+            if link == Link::TraceValidation { shrunk_counterexample::<P>(plan, course) } else { Ok(None) }
+        },
     })
 }
 
@@ -103,8 +105,8 @@ fn listing(title: &str, events: &[(usize, String)]) -> Vec<String> {
 
 impl<P: Protocol> Links for StepLinks<P> {
     fn offered(&self) -> Vec<Link> {
-        let of_runs = (!P::RUN_PROPERTIES.is_empty()).then_some(Link::L5);
-        [Link::L1, Link::L2, Link::L3].into_iter().chain(of_runs).collect()
+        let of_runs = (!P::RUN_PROPERTIES.is_empty()).then_some(Link::ClientHistories);
+        [Link::Refinement, Link::TraceValidation, Link::ModelDrivenTests].into_iter().chain(of_runs).collect()
     }
 
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError> {
@@ -153,7 +155,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         };
         let Some(seed) = divergence.seed else { return Ok(Vec::new()) };
         let cluster = cluster::<P>(plan, seed)?;
-        Ok(if found.link == Link::L5 {
+        Ok(if found.link == Link::ClientHistories {
             // `judge_run` may rely on the end of a run, without faults, so a shortened run would prove nothing.
             listing("the requests, replies, crashes and restarts of the run", &client_events(&cluster, seed))
         } else if divergence.evidence == REFINES {

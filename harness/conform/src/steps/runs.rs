@@ -77,7 +77,7 @@ impl Tally {
             }
             Some(Err(why)) => {
                 let steps = self.steps;
-                self.offer(Link::L2, &|| fault(REFINES, steps, event.in_words(), why.to_string()));
+                self.offer(Link::TraceValidation, &|| fault(REFINES, steps, event.in_words(), why.to_string()));
             }
         }
     }
@@ -174,7 +174,8 @@ pub(super) fn judge<P: Protocol>(
     links: &[Link],
     checks_recovery: bool,
 ) -> Tally {
-    let (compares, watches_clients) = (links.contains(&Link::L2), links.contains(&Link::L5) && !course.ends_early);
+    let (compares, watches_clients) =
+        (links.contains(&Link::TraceValidation), links.contains(&Link::ClientHistories) && !course.ends_early);
     let (mut found, mut steps) = (Tally { runs: 1, ..Tally::default() }, Vec::new());
     let mut idle: Vec<_> = cluster.scenario().configs.iter().map(|_| Idle(Vec::new())).collect();
     let mut recovery = checks_recovery.then(|| RecoveryCheck::<P::Core>::new(&cluster.scenario().configs, course.seed));
@@ -209,13 +210,13 @@ pub(super) fn judge<P: Protocol>(
         let run = Run::new(steps, nodes);
         let verdict = cluster.protocol().judge_run(&run);
         if run.is_incomplete() {
-            found.mark_incomplete(Link::L5);
+            found.mark_incomplete(Link::ClientHistories);
         }
         verdict
     };
     if let Err((evidence, why)) = of_clients {
         let events = found.steps;
-        found.offer(Link::L5, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
+        found.offer(Link::ClientHistories, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
     }
     Tally { fired: summary.fired, features, ..found }
 }

@@ -25,7 +25,7 @@ use std::time::Instant;
 pub(super) const VERSION: u32 = 2;
 
 /// The name of the property that the code does the same when it takes the recorded events again.
-const REPEATS: &str = "the code repeats what it did";
+const REPEATS: &str = "the code is deterministic";
 
 /// An event that a node has recorded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -185,8 +185,8 @@ fn conclude(
     (node, seq): (NodeId, u64),
     started: Instant,
 ) -> Conformance {
-    let mut found = Conformance::new(system, Link::L2, 1, judged.steps);
-    let divergence = judged.divergences.remove(&Link::L2).or(unrepeated);
+    let mut found = Conformance::new(system, Link::TraceValidation, 1, judged.steps);
+    let divergence = judged.divergences.remove(&Link::TraceValidation).or(unrepeated);
     found.divergence = divergence.map(|found| FoundDivergence { at: format!("event {seq} of node {node}"), ..found });
     found.verdict = match (&found.divergence, found.steps) {
         (Some(_), _) => ConformVerdict::Diverged,

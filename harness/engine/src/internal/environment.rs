@@ -13,9 +13,10 @@
 pub use proofmark_child::internal::variables::{is_selected_alone, unusable_pin};
 
 use super::store;
-use proofmark_check::counterexample_file::Saved;
+use proofmark_check::AnyModel;
+use proofmark_check::counterexample_file::{Saved, current_name};
 use proofmark_child::internal::variables::{Variables, ends_after_pin, note_unused};
-use proofmark_vocabulary::Value;
+use proofmark_vocabulary::{Describe, Value};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -65,6 +66,15 @@ impl Environment {
             Ok(environment) => environment,
             Err(error) => panic!("{error}"),
         }
+    }
+
+    /// Like [`Self::pin_if`], for a test of a model that may have renamed the pin's property.
+    pub(crate) fn pin_of_model_if(&self, model: &AnyModel, is_own: impl FnOnce(&Saved) -> bool) -> Option<Pin> {
+        let mut environment = self.clone();
+        if let Some(saved) = &mut environment.saved {
+            saved.property = current_name(&saved.property, model.claims().iter().map(|claim| claim.name)).to_owned();
+        }
+        environment.pin_if(is_own)
     }
 
     /// Returns the pin if `is_own` accepts it, usually by its `kind` and its `model`.

@@ -96,7 +96,7 @@ fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> St
 }
 
 pub(super) fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
-    let mut text = format!("{title} is incomplete: {}\n", verdict::incomplete(judgement, verdict::unlabelled));
+    let mut text = format!("{title} is incomplete: {}\n", verdict::incomplete(judgement));
     if comparison.undecided.is_empty() {
         let _ = writeln!(text, "distinct states so far: {}", count(judgement.distinct));
         return text + "Choose smaller constants, limit the model by `within_boundary`, or raise the limit.";

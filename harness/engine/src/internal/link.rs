@@ -351,7 +351,7 @@ impl Link {
             match judgement.verdict {
                 verdict::Verdict::Ok => {}
                 verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
-                    model_cut = Some(super::verdict::incomplete(judgement, super::verdict::unlabelled));
+                    model_cut = Some(super::verdict::incomplete(judgement));
                 }
                 _ => return Ok(Outcome { model, ..Outcome::without_search(Verdict::WrongModel) }),
             }

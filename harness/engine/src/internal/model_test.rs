@@ -86,7 +86,7 @@ impl ModelTest {
         if self.config.has_bound() && !is_selected_alone() {
             return None;
         }
-        let pin = self.environment.pin_if(|saved| {
+        let pin = self.environment.pin_of_model_if(&self.model(), |saved| {
             selected(&saved.property)
                 && !self.config.expected_failures.contains(&saved.property)
                 && model_failure::belongs_to(saved, &self.name, &self.model())

@@ -80,7 +80,7 @@ pub(crate) fn print_reservations(name: &str, judgement: &Judgement, comparison: 
     {
         eprintln!("note: {name}: {remark}");
     }
-    let partly_tested = verdict::partly_tested(judgement, verdict::unlabelled);
+    let partly_tested = verdict::partly_tested(judgement);
     for clause in verdict::boundary_reservation(judgement).into_iter().chain(partly_tested) {
         eprintln!("note: {name}: {clause}");
     }

@@ -5,22 +5,14 @@ use proofmark_check::text::{count, plural};
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict};
 use proofmark_check::{LEFT, PENDING};
 
-/// Returns the text to show for the name of a property.
-pub type Label = fn(&str) -> &str;
-
-/// Returns the name itself. Tests show no labels, since users write the names in `should_panic`.
-pub(super) fn unlabelled(name: &str) -> &str {
-    name
-}
-
 /// Returns the reason why a check is *incomplete*.
-pub fn incomplete(judgement: &Judgement, label: Label) -> String {
+pub fn incomplete(judgement: &Judgement) -> String {
     if let Some(cut) = &judgement.cut {
         let has_failure = properties(judgement, PropertyVerdict::Expected).next().is_some();
         let found = if has_failure { "only expected failures" } else { "no violation" };
         return format!("{}; {found} found so far", plain(cut));
     }
-    let unknown = properties(judgement, PropertyVerdict::Unknown).map(|property| label(&property.name));
+    let unknown = properties(judgement, PropertyVerdict::Unknown).map(|property| property.name.as_str());
     format!("this engine does not check {}", plain(&unknown.collect::<Vec<_>>().join(", ")))
 }
 
@@ -34,11 +26,11 @@ pub fn boundary_reservation(judgement: &Judgement) -> Option<String> {
 }
 
 /// Returns a reservation for each property that holds, but is still pending in a behaviour that leaves the boundary.
-pub fn partly_tested(judgement: &Judgement, label: Label) -> Vec<String> {
+pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
     let clauses = properties(judgement, PropertyVerdict::Holds).filter_map(|property| {
         let left = count(*property.witnessed.get(LEFT)?);
         let pending = plural(*property.witnessed.get(PENDING)? as usize, "state", "states");
-        let name = label(&property.name);
+        let name = &property.name;
         Some(format!("{name}: partly tested; {left} of the {pending} in which it is pending lead out of the boundary"))
     });
     clauses.collect()

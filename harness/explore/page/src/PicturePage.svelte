@@ -1,6 +1,5 @@
 <!-- An exported page with the hash `#picture`: only the step that breaks the property, for a frame in a report. -->
 <script lang="ts">
-  import { labelOf } from "./labels";
   import CurrentPicture from "./picture/CurrentPicture.svelte";
   import ModelDrawing from "./picture/ModelDrawing.svelte";
   import { recordedServer, type Recorded } from "./recorded";
@@ -32,7 +31,7 @@
   {#if model && here && start}
     <h1>
       {at === 0 ? "Initial state" : `After step ${at}: ${session.steps[at - 1]?.action}`}
-      {#if failure}<span class="bad">✕ violated: {labelOf(failure.property)}</span>{/if}
+      {#if failure}<span class="bad">✕ violated: {failure.property}</span>{/if}
     </h1>
     <CurrentPicture {model} {here} {start} whole={false} />
     {#if !start.picture}<ModelDrawing {model} />{/if}

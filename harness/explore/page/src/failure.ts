@@ -1,7 +1,6 @@
 /** The step that breaks the property of a counterexample, as opposed to steps that violate other properties. */
 
 import type { Claim, Step, Truth } from "./api";
-import { labelOf } from "./labels";
 
 export interface Failure {
   /** Index on the trail of the state that the step leads to. */
@@ -48,7 +47,7 @@ export function violationTags(row: number, step: Step | null | undefined, failur
 }
 
 function quoted(property: string): string {
-  return `“${labelOf(property)}”`;
+  return `“${property}”`;
 }
 
 export function loopWords({ at, loop }: Failure): string {

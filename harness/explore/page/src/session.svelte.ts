@@ -23,6 +23,7 @@ import { settings } from "./constants";
 import { brokenInvariant, type Failure } from "./failure";
 import { decode, encode, linkedTree, type Link } from "./link";
 import { messageKey } from "./picture/compare";
+import { linkedProperty } from "./renamed";
 import { resolve } from "./resolve";
 import { wordsOf, type Server } from "./server";
 import { StorySearch } from "./stories/search.svelte";
@@ -244,7 +245,7 @@ export class Session {
       this.notice = found.changed ? { kind: "open", text: found.changed } : null;
       await this.#begin(model, link.asked, withVisit(found.tree, found.end), found.cursor);
       this.bookmarks = found.bookmarks;
-      this.watched = model.claims.some((c) => c.name === link.watched) ? link.watched : null;
+      this.watched = linkedProperty(model.claims, link.watched)?.name ?? null;
       this.tab = tabs.find((t) => t === link.tab) ?? this.tab;
       if (found.pin !== null) await this.setPin(found.pin);
       if (found.changed) return;

@@ -132,7 +132,7 @@ async function openStored(page: Page, id: string): Promise<void> {
 
 test("a lasso shows its loop", async ({ page, request }) => {
   const asked = { model: "lock-table", bound: "ci", mutant: "barging" };
-  await openStored(page, await counterexampleOf(request, asked, "every waiter is granted, times out or is cancelled"));
+  await openStored(page, await counterexampleOf(request, asked, "waiter 0 is granted, times out or is cancelled"));
   await expect(banner(page)).toContainText("which loops back to state 2");
   await expect(page.locator("svg path.loop")).toBeAttached();
   await tab(page, "steps");

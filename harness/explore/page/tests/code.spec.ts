@@ -104,7 +104,7 @@ test("a mutant of concurrent code does something wrong in one of its histories, 
   await expect(page.getByRole("spinbutton", { name: "history" })).toHaveValue("");
   await page.getByRole("button", { name: "run", exact: true }).click();
   await expect(page.getByText("violated", { exact: true })).toBeVisible({ timeout: 40_000 });
-  await expect(page.getByText(/no thread sleeps for ever/)).toBeVisible();
+  await expect(page.getByText(/no thread blocks for ever/)).toBeVisible();
   await expect(page.getByText("after 1 history")).toBeVisible();
   await expect(page.getByRole("button", { name: "next history" })).toBeDisabled();
   // The one before it is as it should be.

@@ -170,3 +170,11 @@ test("a bookmark is given, gone to and taken away again", async ({ page }) => {
   await expect(page.getByRole("list", { name: "bookmarks" })).toHaveCount(0);
   await expect(page).not.toHaveURL(/mark=/);
 });
+
+test("a stored link finds a property that has been renamed since", async ({ page }) => {
+  await open(page, "model=consensus&watch=chosen is stable");
+  await linkOf(page, /watch=a.{1,3}chosen.{1,3}value.{1,3}never.{1,3}changes/);
+
+  await open(page, "model=lease-lock&story=can:the lock can come free");
+  await linkOf(page, /story=can.{1,3}the.{1,3}lock.{1,3}can.{1,3}become.{1,3}free/);
+});

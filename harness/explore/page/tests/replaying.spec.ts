@@ -72,7 +72,7 @@ test("a stored lasso keeps its name and its loop, also in an exported page", asy
 
 for (const [command, code] of [
   ["check two-phase-commit --mutant commit-on-majority", 12],
-  ["conform two-phase-commit --link L2 --mutant 2pc-heuristic-decision", 30],
+  ["conform two-phase-commit --link trace-validation --mutant 2pc-heuristic-decision", 30],
 ] as const) {
   test(`the report of "${command}" and its page have the same file`, async ({ page }, { outputDir }) => {
     await page.goto(run(`${command} --report report`, "report/index.html"));

@@ -4,7 +4,6 @@ use crate::predicate::{Observations, Predicate};
 use crate::view::Goal;
 use crate::{Budget, RequestError, known};
 use proofmark_check::state_space::{Breadth, Edge, StateId, Walk};
-use proofmark_registry::labels;
 
 /// A goal, with a record of the evaluations of its predicate.
 pub(super) struct Matcher {
@@ -122,11 +121,10 @@ impl Target {
             Goal::Claim { claim, predicate, holds } => Self::claim(walk, from, claim, predicate, Some(*holds)),
             Goal::Change { claim, predicate } => Self::claim(walk, from, claim, predicate, None),
             Goal::Violation { claim } => {
-                let name = property_name(walk, from, claim);
-                if !walk.judges_steps(&name) {
+                if !walk.judges_steps(claim) {
                     return Err(RequestError::wrong(format!("no property of single steps is named `{claim}`")));
                 }
-                Ok(Self::Violation(name))
+                Ok(Self::Violation(claim.clone()))
             }
             Goal::Deadlock => Ok(Self::Deadlock),
             Goal::State { id } => Ok(Self::State(known(walk, id)?)),
@@ -141,21 +139,11 @@ impl Target {
         predicate: &str,
         holds: Option<bool>,
     ) -> Result<Self, RequestError> {
-        let claim = property_name(walk, from, claim);
-        let Some(holds_now) = walk.holds(from, &claim, predicate) else {
+        let Some(holds_now) = walk.holds(from, claim, predicate) else {
             return Err(RequestError::wrong(format!("no property of single states is named `{claim}` ({predicate})")));
         };
-        Ok(Self::Claim { claim, predicate: predicate.to_owned(), holds: holds.unwrap_or(!holds_now) })
+        Ok(Self::Claim { claim: claim.to_owned(), predicate: predicate.to_owned(), holds: holds.unwrap_or(!holds_now) })
     }
-}
-
-/// Returns the name of the property that has this name or label.
-fn property_name(walk: &dyn Walk, state: StateId, given: &str) -> String {
-    let has_property = |name: &&str| walk.judges_steps(name) || walk.truths(state).iter().any(|t| t.claim == *name);
-    let labelled = labels::all().into_iter().filter(|(_, label)| *label == given).map(|(name, _)| name);
-    let mut names: Vec<&str> = vec![given];
-    names.extend(labelled.map(|name| -> &str { name }));
-    names.into_iter().find(has_property).unwrap_or(given).to_owned()
 }
 
 /// Number of states near the initial ones that are examined before a constant gets a remark.

@@ -26,9 +26,6 @@ pub(super) async fn file(method: Method, uri: Uri) -> Response {
         (header::CONTENT_TYPE, HeaderValue::from_static(kind(name))),
         (header::CACHE_CONTROL, HeaderValue::from_static(kept)),
     ];
-    if name == "index.html" {
-        return (headers, crate::export::with_labels(&String::from_utf8_lossy(file.contents()))).into_response();
-    }
     (headers, file.contents()).into_response()
 }
 

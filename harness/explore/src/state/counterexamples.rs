@@ -7,7 +7,6 @@ use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
 use proofmark_registry::internal::unchecked::Unchecked;
 use proofmark_registry::internal::{Recheck, Status, driver};
-use proofmark_registry::labels::label;
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
 use proofmark_registry::store::{self, Saved};
 use std::collections::BTreeMap;
@@ -97,7 +96,7 @@ impl ExplorerState {
         }
         let Recheck { exact: replayed, status } = Recheck::of(&*case.subject, &saved);
         let (verdict, words) = match &replayed {
-            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", label(&saved.property))),
+            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", &saved.property)),
             Replay::Harmless(_) if saved.property.is_empty() => {
                 ("allowed", "the steps violate no safety property".to_owned())
             }
@@ -108,7 +107,7 @@ impl ExplorerState {
                 format!("model changed at step {step}: {}", replay::departed(&saved, *step, departure).join(" ")),
             ),
         };
-        let still_fails = format!("the file's actions still violate `{}`", label(&saved.property));
+        let still_fails = format!("the file's actions still violate `{}`", &saved.property);
         let (verdict, words) = match (status, &replayed) {
             (Status::Fails(_), Replay::Changed { .. }) => (verdict, format!("{still_fails}; {words}")),
             (Status::Fails(_), Replay::Harmless(_) | Replay::Undecided(_)) => ("changed", still_fails),

@@ -27,7 +27,7 @@ impl ExplorerState {
                 let seeds = *seed..seed.saturating_add(1);
                 let plan = Plan { mutant: mutant.as_deref(), set: &set, seeds, shrink: true, ..Plan::default() };
                 let links = &self.registry.find_system(system)?.links;
-                let results = links.simulate(&plan, &[Link::L2], &Cancelled(cancelled))?;
+                let results = links.simulate(&plan, &[Link::TraceValidation], &Cancelled(cancelled))?;
                 let failure = results.into_iter().find_map(|(_, failure)| failure);
                 failure.ok_or_else(|| RequestError::Wrong(format!("the run of seed {seed} has no counterexample")))?
             }

@@ -11,7 +11,6 @@ use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
 use proofmark_conform::links::Plan;
 use proofmark_input as input;
 use proofmark_registry::internal::driver;
-use proofmark_registry::labels::label;
 use proofmark_registry::{Case, InputError, trace};
 use proofmark_vocabulary::Profile;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -72,7 +71,7 @@ impl ExplorerState {
                     )));
                 };
                 let aligned = entry.links.beside_kept(&saved)?;
-                let title = format!("{id}: {}", label(&saved.property));
+                let title = format!("{id}: {}", &saved.property);
                 let command = Some(format!("{program} replay {id}"));
                 Ok(RunView::new(entry.name, entry.links.model(), title, command, aligned))
             }

@@ -7,7 +7,6 @@ use crate::{Budget, RequestError};
 use proofmark_check::panics::catch;
 use proofmark_check::{Options, Progress, Watch};
 use proofmark_registry::internal::{Story, all_stories, stories};
-use proofmark_registry::labels::label;
 use proofmark_registry::{Case, ModelEntry, MutantEntry, store};
 use proofmark_vocabulary::{Bound, Profile};
 use std::collections::BTreeMap;
@@ -137,7 +136,6 @@ impl ExplorerState {
     fn find_example(&self, model: &str, property: &str, budget: &Budget) -> Result<CounterexampleView, RequestError> {
         let open = self.open(&AskedCase { model: model.to_owned(), ..AskedCase::default() })?;
         let goal = Goal::Claim { claim: property.to_owned(), predicate: "state".to_owned(), holds: true };
-        let label = label(property);
 
         for initial in &open.view.initial {
             let found = open.find(&AskedFind { from: initial.clone(), goal: goal.clone(), states: None }, budget)?;
@@ -150,15 +148,17 @@ impl ExplorerState {
                     back_to: None,
                     explanation: None,
                     verdict: "allowed",
-                    words: format!("the last state satisfies `{label}`"),
+                    words: format!("the last state satisfies `{property}`"),
                 });
             }
             if !found.exhaustive {
                 let command = &open.view.commands.check;
-                return Err(RequestError::Missing(format!("a short search did not reach `{label}`; run `{command}`")));
+                return Err(RequestError::Missing(format!(
+                    "a short search did not reach `{property}`; run `{command}`"
+                )));
             }
         }
-        Err(RequestError::Missing(format!("no reachable state satisfies `{label}`")))
+        Err(RequestError::Missing(format!("no reachable state satisfies `{property}`")))
     }
 }
 
@@ -173,11 +173,11 @@ impl Source<'_> {
         match self {
             Source::Script(story) => row("script", story.title, story.title, &story.about()),
             Source::Failure(bound, property) => {
-                let title = format!("{}: “{}” fails", bound.name, label(property));
+                let title = format!("{}: “{}” fails", bound.name, property);
                 row("failure", &format!("{}:{property}", bound.name), &title, bound.about)
             }
             Source::Mutant(mutant) => row("mutant", mutant.name, mutant.name, mutant.lesson),
-            Source::Can(property) => row("can", property, label(property), ""),
+            Source::Can(property) => row("can", property, property, ""),
         }
     }
 }

@@ -170,7 +170,7 @@ impl SystemView {
         Self {
             name: entry.name,
             about: entry.about,
-            links: entry.own_links().iter().map(|link| format!("{link:?}")).collect(),
+            links: entry.own_links().iter().map(|link| link.code().to_owned()).collect(),
             mutants: mutants(&entry.cluster),
             cases: entry.cases().iter().map(RunCaseView::of).collect(),
         }

@@ -20,14 +20,16 @@ pub fn counterexample(
     let plan = Plan { mutant: Some(&result.mutant), seeds: 0..SEEDS, shrink: true, ..Plan::default() };
     let system = || registry.find_system(&result.target);
     Ok(match result.link {
-        Link::Model | Link::L1 => {
-            let symmetry = result.link == Link::L1 && case.takes_symmetry();
+        Link::Model | Link::Refinement => {
+            let symmetry = result.link == Link::Refinement && case.takes_symmetry();
             let judgement = case.check(&Options { symmetry, ..options.clone() }, watch).map_err(InputError::new)?;
             counterexamples(&judgement).find(|(_, saved)| result.by.as_ref() == Some(&saved.property))
         }
-        Link::L2 | Link::L5 => system()?.links.simulate(&plan, &[result.link], watch)?.pop().and_then(|(_, kept)| kept),
-        Link::L3 => system()?.links.drive(&plan, watch)?.1,
+        Link::TraceValidation | Link::ClientHistories => {
+            system()?.links.simulate(&plan, &[result.link], watch)?.pop().and_then(|(_, kept)| kept)
+        }
+        Link::ModelDrivenTests => system()?.links.drive(&plan, watch)?.1,
         // An interleaving has no file.
-        Link::L6 => None,
+        Link::Interleavings => None,
     })
 }

@@ -2,7 +2,6 @@
 
 use super::driver;
 use crate::Registry;
-use crate::labels::label;
 use crate::replay::{model_of, read};
 use crate::store::Saved;
 use proofmark_check::Step;
@@ -31,7 +30,7 @@ impl Unchecked {
     pub fn claim(&self) -> String {
         match self.saved.property.as_str() {
             "" => "the file names no violated property".to_owned(),
-            property => format!("the file says that `{}` is violated", label(property)),
+            property => format!("the file says that `{property}` is violated"),
         }
     }
 

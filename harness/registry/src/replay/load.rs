@@ -4,7 +4,7 @@ use crate::internal::unchecked::{is_of_crash_points, needs_test};
 use crate::internal::{Recheck, Status, driver};
 use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
-use proofmark_check::counterexample_file::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::{SCHEMA, Saved, current_name};
 use proofmark_input::excerpt::{FileError, Wrong, describe, first_of, offset, place_of};
 use proofmark_input::{self as input, Kind};
 use serde::Deserialize;
@@ -14,9 +14,9 @@ use std::path::Path;
 
 /// Reads the file and makes the model that it names, with its constants and its mutant.
 ///
-/// The property may have changed since the file was stored. It gets the kind that it has now, and it may be one that
-/// the model states only with other constants. A file that names no property gets a safety property that its steps
-/// violate, if there is one.
+/// The property may have changed since the file was stored. It gets the name and the kind that it has now, and it
+/// may be one that the model states only with other constants. A file that names no property gets a safety property
+/// that its steps violate, if there is one.
 ///
 /// A file of the kind `driver` has requests to the code as its steps, so the model alone cannot replay it.
 ///
@@ -61,13 +61,19 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
         .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
 
     let claims = case.subject.claims();
+    let stated = || claims.iter().map(|claim| claim.name).chain(stated_at_some_bound(entry));
+    if saved.kind != driver::KIND {
+        let property = current_name(&saved.property, stated()).to_owned();
+        saved.property = property;
+    }
+
     if saved.kind == driver::KIND {
         // Its property is a rule for runs, which the model does not state.
     } else if saved.property.is_empty() {
         name_violation(&mut saved, &case);
     } else if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
         claim.kind.clone_into(&mut saved.kind);
-    } else if !is_stated_at_some_bound(entry, &saved.property) {
+    } else if !stated().any(|name| name == saved.property) {
         let what = format!("{} property of {}", saved.kind, saved.model);
         let names = claims.iter().map(|claim| claim.name);
         return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), spans.property));
@@ -145,9 +151,10 @@ fn name_violation(saved: &mut Saved, case: &Case) {
     undecided.as_ref().map_or("", |claim| claim.kind).clone_into(&mut saved.kind);
 }
 
-fn is_stated_at_some_bound(entry: &ModelEntry, property: &str) -> bool {
+/// Returns the properties of a model at all its bounds.
+fn stated_at_some_bound(entry: &ModelEntry) -> impl Iterator<Item = &'static str> {
     let cases = entry.bounds.iter().filter_map(|bound| entry.case(Some(bound.name), &[], None).ok());
-    cases.flat_map(|case| case.subject.claims()).any(|claim| claim.name == property)
+    cases.flat_map(|case| case.subject.claims()).map(|claim| claim.name)
 }
 
 /// Reads the text of a kept counterexample.

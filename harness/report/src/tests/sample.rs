@@ -397,24 +397,27 @@ fn conforming() -> Vec<Conformance> {
     vec![
         Conformance {
             witnessed: witnessed([90_211, 1_204, 311]),
-            ..linked(Link::L1, ConformVerdict::Ok, 3, 1_290_211)
+            ..linked(Link::Refinement, ConformVerdict::Ok, 3, 1_290_211)
         },
         Conformance {
             witnessed: witnessed([583, 245, 89]),
             compared: [("rm_state", 2_445), ("tm_state", 2_256)].into(),
             fired: faults([64, 51, 19, 18]),
-            ..linked(Link::L2, ConformVerdict::Ok, 300, 29_611)
+            ..linked(Link::TraceValidation, ConformVerdict::Ok, 300, 29_611)
         },
         Conformance {
             witnessed: witnessed([84, 4, 184]),
             left_out: [
-                ("the last vote is counted and acted upon in one step", 16),
-                ("who has not voted does not ask", 16),
+                ("the coordinator commits in the step in which it counts the last vote", 16),
+                ("only a participant that has voted yes asks for the outcome", 16),
             ]
             .into(),
-            ..linked(Link::L3, ConformVerdict::Ok, 192, 98_044)
+            ..linked(Link::ModelDrivenTests, ConformVerdict::Ok, 192, 98_044)
         },
-        Conformance { fired: faults([64, 51, 19, 18]), ..linked(Link::L5, ConformVerdict::Ok, 300, 29_611) },
+        Conformance {
+            fired: faults([64, 51, 19, 18]),
+            ..linked(Link::ClientHistories, ConformVerdict::Ok, 300, 29_611)
+        },
         of_cases(vec![two_waiters(), crowd()]),
     ]
 }
@@ -468,7 +471,7 @@ fn straying_cases() -> Vec<CaseResult> {
         interleavings: 17,
         histories: 2,
         verdict: ConformVerdict::Diverged,
-        evidence: Some("no thread sleeps for ever".into()),
+        evidence: Some("no thread blocks for ever".into()),
         why: Some("deadlock; threads = [(Id(0), Blocked(Location(None))), (Id(1), Terminated)]".into()),
         seconds: 0.02,
         ..crowd()
@@ -485,7 +488,7 @@ fn straying() -> Vec<Conformance> {
         divergence: Some(FoundDivergence {
             at: "seed 12".into(),
             seed: Some(12),
-            property: "the model explains every event".into(),
+            property: "the model allows every event".into(),
             evidence: "tm_state".into(),
             id: "two-phase-commit.cluster-b61fc7e02d".into(),
             event: Some("node 0 receives from 3: Yes { transaction: 0.1.0, reads: [] }".into()),
@@ -499,7 +502,7 @@ fn straying() -> Vec<Conformance> {
             events: 5,
             drawing: None,
         }),
-        ..linked(Link::L2, ConformVerdict::Diverged, 13, 1_138)
+        ..linked(Link::TraceValidation, ConformVerdict::Diverged, 13, 1_138)
     };
     found[2].witnessed.insert("TMCrash", 0);
     found[2].divergence = Some(FoundDivergence {
@@ -515,8 +518,8 @@ fn straying() -> Vec<Conformance> {
     found[3].divergence = Some(FoundDivergence {
         at: "seed 28".into(),
         seed: Some(28),
-        property: "clients see one object".into(),
-        evidence: "clients see one object".into(),
+        property: "the history is linearizable".into(),
+        evidence: "the history is linearizable".into(),
         id: "two-phase-commit.cluster-3cb23cbe6d".into(),
         event: Some("node 0 receives from 2: Yes { transaction: 0.2.1, reads: [Some(\"0\")] }".into()),
         explanation: Some(
@@ -533,7 +536,7 @@ fn straying() -> Vec<Conformance> {
         witnessed: [("Acquire", 1_204), ("Expire", 0)].into(),
         unwitnessed: vec!["Expire"],
         fired: faults([64, 51, 19, 0]),
-        ..linked(Link::L2, ConformVerdict::Vacuous, 20, 2_611)
+        ..linked(Link::TraceValidation, ConformVerdict::Vacuous, 20, 2_611)
     };
     vacuous.compared.insert("holder", 311);
     let planted = Conformance {
@@ -550,7 +553,7 @@ fn straying() -> Vec<Conformance> {
             events: 3,
             ..FoundDivergence::default()
         }),
-        ..linked(Link::L1, ConformVerdict::Diverged, 1, 55)
+        ..linked(Link::Refinement, ConformVerdict::Diverged, 1, 55)
     };
     found.extend([vacuous, planted]);
     found
@@ -572,7 +575,7 @@ fn of_code(name: &str, link: Link, evidence: &str, verdict: MutantVerdict, by: O
     MutantResult {
         link,
         property: evidence.into(),
-        bound: if link == Link::L3 { "the model's paths" } else { "200 seeds" }.into(),
+        bound: if link == Link::ModelDrivenTests { "the model's paths" } else { "200 seeds" }.into(),
         foreseen: verdict == must,
         events: by.map(|_| 5),
         seconds: 0.094,
@@ -587,27 +590,33 @@ fn mutants_of_code() -> Vec<MutantResult> {
     let (first, second) = ("prepared-in-memory", "number-wraps");
     let after = |seeds: &[u64], killed| MutantResult { seeds: seeds.to_vec(), ..killed };
     vec![
-        kill(first, Link::L1, "refines two-phase-commit"),
-        miss(second, Link::L1),
-        after(&[3, 1, 12, 2], kill(first, Link::L2, "rm_state")),
-        kill(first, Link::L3, "RMCrash"),
-        after(&[28], kill(first, Link::L5, "clients see one object")),
-        after(&[1], kill(second, Link::L2, "tm_state")),
-        miss(second, Link::L3),
-        miss(second, Link::L5),
-        of_code("tightened-open-to-count", Link::L2, "any divergence", MutantVerdict::Killed, Some("any divergence")),
+        kill(first, Link::Refinement, "refines two-phase-commit"),
+        miss(second, Link::Refinement),
+        after(&[3, 1, 12, 2], kill(first, Link::TraceValidation, "rm_state")),
+        kill(first, Link::ModelDrivenTests, "RMCrash"),
+        after(&[28], kill(first, Link::ClientHistories, "the history is linearizable")),
+        after(&[1], kill(second, Link::TraceValidation, "tm_state")),
+        miss(second, Link::ModelDrivenTests),
+        miss(second, Link::ClientHistories),
+        of_code(
+            "tightened-open-to-count",
+            Link::TraceValidation,
+            "any divergence",
+            MutantVerdict::Killed,
+            Some("any divergence"),
+        ),
         MutantResult {
             target: "lock-table".into(),
             bound: "the case two-waiters".into(),
             events: None,
             interleavings: Some(311),
             stress: Some(StressResult { by: None, case: None, seconds: 2.0 }),
-            ..kill("forgets-to-wake", Link::L6, "no thread sleeps for ever")
+            ..kill("forgets-to-wake", Link::Interleavings, "no thread blocks for ever")
         },
         // A link may report a wrong guard without having to.
         MutantResult {
             foreseen: true,
-            ..of_code("tightened-open-to-count", Link::L3, "", MutantVerdict::Killed, Some("TMCommit"))
+            ..of_code("tightened-open-to-count", Link::ModelDrivenTests, "", MutantVerdict::Killed, Some("TMCommit"))
         },
     ]
 }
@@ -616,9 +625,9 @@ fn mutants_of_code() -> Vec<MutantResult> {
 fn unforeseen_mutants_of_code() -> Vec<MutantResult> {
     let (first, second) = ("rollback-leaves-locks", "decision-lost-at-recovery");
     vec![
-        of_code(first, Link::L1, "locks are held by the undecided", MutantVerdict::Survived, None),
-        of_code(first, Link::L2, "rm_state", MutantVerdict::WrongEvidence, Some("sent")),
-        of_code(first, Link::L3, "", MutantVerdict::WrongEvidence, Some("RMRestart")),
-        of_code(second, Link::L5, "clients see one object", MutantVerdict::Incomplete, None),
+        of_code(first, Link::Refinement, "locks are held by the undecided", MutantVerdict::Survived, None),
+        of_code(first, Link::TraceValidation, "rm_state", MutantVerdict::WrongEvidence, Some("sent")),
+        of_code(first, Link::ModelDrivenTests, "", MutantVerdict::WrongEvidence, Some("RMRestart")),
+        of_code(second, Link::ClientHistories, "the history is linearizable", MutantVerdict::Incomplete, None),
     ]
 }

@@ -4,7 +4,6 @@ use super::{Entry, Mark, property_mark};
 use crate::{Checked, Report, format};
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict};
 use proofmark_check::{Counterexample, Step, state_text};
-use proofmark_registry::labels::label;
 use proofmark_vocabulary::{Change, Value};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -67,8 +66,8 @@ impl BehaviourView {
         Some(Self {
             id: kept.id.clone(),
             anchor: anchor.to_owned(),
-            title: format!("Counterexample to “{}”{expected}: {steps_in_words}", label(&property.name)),
-            property: label(&property.name).to_owned(),
+            title: format!("Counterexample to “{}”{expected}: {steps_in_words}", property.name),
+            property: property.name.clone(),
             mark: property_mark(property),
             explanation: explanation.as_deref().map(format::explanation).unwrap_or_default(),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),

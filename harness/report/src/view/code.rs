@@ -7,7 +7,6 @@ use crate::{Report, Reservations, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_registry::labels::label;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One system, perhaps with a planted bug.
@@ -104,8 +103,8 @@ impl SystemView {
             Some(mutant) => format!("{system}, with the bug {mutant} planted"),
             None => system.to_owned(),
         };
-        let seen = Seen { anchor: &anchor, title: &title, links: numbered(&found, format::link) };
-        let ids = numbered(&found, |link| link.name().to_owned());
+        let seen = Seen { anchor: &anchor, title: &title, links: numbered(&found, Link::name) };
+        let ids = numbered(&found, Link::code);
         let links: Vec<_> = (1..)
             .zip(ids.into_iter().zip(&seen.links))
             .map(|(at, ((id, found), (name, _)))| {
@@ -131,10 +130,10 @@ impl SystemView {
 }
 
 /// Names the results of links. Further results of the same link get a number.
-fn numbered<'a>(found: &[&'a Conformance], name: impl Fn(Link) -> String) -> Vec<(String, &'a Conformance)> {
+fn numbered<'a>(found: &[&'a Conformance], name: fn(Link) -> &'static str) -> Vec<(String, &'a Conformance)> {
     let earlier = |at: usize| found[..at].iter().filter(|other| other.link == found[at].link).count();
     let name = |at: usize| match earlier(at) {
-        0 => name(found[at].link),
+        0 => name(found[at].link).to_owned(),
         others => format!("{} ({})", name(found[at].link), others + 1),
     };
     found.iter().enumerate().map(|(at, of_link)| (name(at), *of_link)).collect()
@@ -160,7 +159,7 @@ impl LinkView {
             took: found.seconds,
             runs: format::runs(found.link, found.runs),
             steps: match found.link {
-                Link::L6 => format::judged(found.link, found.steps),
+                Link::Interleavings => format::judged(found.link, found.steps),
                 _ => format::count(found.steps),
             },
             seconds: format::duration(found.seconds),
@@ -208,12 +207,16 @@ impl CoverageView {
 pub(super) fn lead(report: &Report) -> Option<String> {
     let systems: BTreeSet<_> = report.conformances.iter().map(|found| &found.system).collect();
     let links: BTreeSet<_> = report.conformances.iter().map(|found| found.link).collect();
-    let links: Vec<_> = links.into_iter().map(format::link).collect();
-    let (of_threads, of_steps): (Vec<_>, Vec<_>) = report.conformances.iter().partition(|found| found.link == Link::L6);
+    let links: Vec<_> = links.into_iter().map(Link::name).collect();
+    let (of_threads, of_steps): (Vec<_>, Vec<_>) =
+        report.conformances.iter().partition(|found| found.link == Link::Interleavings);
     let steps = of_steps.iter().map(|found| found.steps).sum();
     let interleavings = of_threads.iter().map(|found| found.steps).sum();
-    let threads =
-        if of_threads.is_empty() { String::new() } else { format!(" and {}", format::judged(Link::L6, interleavings)) };
+    let threads = if of_threads.is_empty() {
+        String::new()
+    } else {
+        format!(" and {}", format::judged(Link::Interleavings, interleavings))
+    };
     (!systems.is_empty()).then(|| {
         format!(
             "{} checked by {}: {} steps{threads} of the code, in {}.",
@@ -245,24 +248,23 @@ pub(super) fn remarks(systems: &[SystemView]) -> Vec<Mark> {
 fn findings(found: &Conformance) -> Vec<String> {
     let mut findings = Vec::new();
     match (found.verdict, &found.divergence) {
-        (ConformVerdict::Diverged, Some(FoundDivergence { evidence, .. })) if found.link == Link::L3 => {
+        (ConformVerdict::Diverged, Some(FoundDivergence { evidence, .. })) if found.link == Link::ModelDrivenTests => {
             findings.push(format!("the code cannot take a step of the model: “{evidence}”"));
         }
-        (ConformVerdict::Diverged, Some(FoundDivergence { at, evidence, .. })) if found.link == Link::L6 => {
-            findings.push(format!("“{}” fails in {at}", label(evidence)));
+        (ConformVerdict::Diverged, Some(FoundDivergence { at, evidence, .. })) if found.link == Link::Interleavings => {
+            findings.push(format!("“{evidence}” fails in {at}"));
         }
         (ConformVerdict::Diverged, Some(FoundDivergence { at, evidence, .. })) => {
-            findings
-                .push(format!("the code takes a step that the model does not allow, at {at}: “{}”", label(evidence)));
+            findings.push(format!("the code takes a step that the model does not allow, at {at}: “{evidence}”"));
         }
         (ConformVerdict::Violated, Some(divergence)) => {
-            findings.push(format!("“{}” fails at {}", label(&divergence.property), divergence.at));
+            findings.push(format!("“{}” fails at {}", divergence.property, divergence.at));
         }
         (ConformVerdict::Diverged | ConformVerdict::Violated, None) => {
             findings.push("a property of the code fails".to_owned());
         }
         // Its cases give the reasons, below.
-        (ConformVerdict::Incomplete, _) if found.link == Link::L6 => {}
+        (ConformVerdict::Incomplete, _) if found.link == Link::Interleavings => {}
         (ConformVerdict::Incomplete, _) => findings.push("a limit was reached".to_owned()),
         (ConformVerdict::Ok | ConformVerdict::Vacuous, _) => {}
     }
@@ -275,7 +277,7 @@ fn findings(found: &Conformance) -> Vec<String> {
     // A link with another verdict need not have exercised everything.
     if found.verdict == ConformVerdict::Vacuous {
         let names = format::all_of(&found.unwitnessed);
-        if found.link == Link::L6 && !found.unwitnessed.is_empty() {
+        if found.link == Link::Interleavings && !found.unwitnessed.is_empty() {
             findings.push(format!("no case calls {names}"));
         } else if !found.unwitnessed.is_empty() {
             findings.push(format!("action never witnessed: {names}"));
@@ -317,7 +319,7 @@ impl Seen<'_> {
         let silent = self.links.iter().filter(|(_, found)| found.witnessed.is_empty());
         let silent: Vec<_> = silent.map(|(name, _)| name).collect();
         let mut caption = format!("Steps of {} that each model action explained.", self.title);
-        if asked(Link::L3) {
+        if asked(Link::ModelDrivenTests) {
             caption += " Model-driven tests count the model’s steps that the code took.";
         }
         match silent.as_slice() {
@@ -334,7 +336,7 @@ impl Seen<'_> {
         let names: Vec<_> = table.rows.iter().map(|row| row.name.as_str()).collect();
         let fields = if names.len() == 1 { "field" } else { "fields" };
         let mut summary = format!("Compared state {fields}: {}", format::all_of(&names));
-        if self.links.iter().any(|(_, found)| found.link == Link::L1) {
+        if self.links.iter().any(|(_, found)| found.link == Link::Refinement) {
             summary += "; refinement compares whole states at every step";
         }
         Some(CoverageView { summary, ..table })
@@ -353,7 +355,7 @@ impl Seen<'_> {
 
     fn left_out(&self) -> Option<CoverageView> {
         let caption = format!("Steps of the model that {} does not take, by design", self.title);
-        let reasons = |found: &Conformance| counts(&found.left_out, |&reason| label(reason).to_owned());
+        let reasons = |found: &Conformance| counts(&found.left_out, |&reason| reason.to_owned());
         let table = self.table(format!("{}-left-out", self.anchor), "Reason", caption, reasons)?;
         let steps = self.links.iter().flat_map(|(_, found)| found.left_out.values()).sum::<u64>();
         let summary = format!(
@@ -383,7 +385,7 @@ impl Seen<'_> {
         let summary = format!(
             "{} of concurrent code, {}",
             format::plural(cases.len(), "case", "cases"),
-            format::judged(Link::L6, interleavings)
+            format::judged(Link::Interleavings, interleavings)
         );
         let limits = limits(cases.iter().copied()).join("; ");
         let limits = if limits.is_empty() { limits } else { format!(". Limits: {limits}") };

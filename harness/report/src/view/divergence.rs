@@ -6,7 +6,6 @@ use crate::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
-use proofmark_registry::labels::label;
 use std::fmt;
 
 /// One divergence or violation that a link found.
@@ -54,13 +53,13 @@ impl DivergenceView {
     pub(super) fn new(report: &Report, found: &Conformance, anchor: &str) -> Option<Self> {
         let divergence = found.divergence.as_ref()?;
         let verb = if found.verdict == ConformVerdict::Violated { "fails" } else { "diverges" };
-        let at = if found.link == Link::L6 { "in" } else { "at" };
+        let at = if found.link == Link::Interleavings { "in" } else { "at" };
         let planted = found.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
         Some(Self {
             id: divergence.id.clone(),
             anchor: anchor.to_owned(),
-            title: format!("{}{planted} {verb} in {}, {at} {}", found.system, format::link(found.link), divergence.at),
-            property: label(&divergence.property).to_owned(),
+            title: format!("{}{planted} {verb} in {}, {at} {}", found.system, found.link.name(), divergence.at),
+            property: divergence.property.clone(),
             events: divergence.events,
             facts: facts(found.link, divergence),
             sides: sides(found.link, divergence).into(),
@@ -91,14 +90,14 @@ pub(crate) fn drawings(found: &Conformance) -> impl Iterator<Item = (String, &Dr
 
 fn facts(link: Link, divergence: &FoundDivergence) -> Vec<Entry> {
     let FoundDivergence { property, evidence, events, .. } = divergence;
-    if link == Link::L6 {
+    if link == Link::Interleavings {
         // The property is one of the sides.
         return vec![Entry::new("Where", divergence.at.as_str())];
     }
-    let mut facts = vec![Entry::new("Property", label(property))];
+    let mut facts = vec![Entry::new("Property", property)];
     if evidence != property {
-        let name = if link == Link::L3 { "Missing step" } else { "Difference" };
-        facts.push(Entry::new(name, label(evidence)));
+        let name = if link == Link::ModelDrivenTests { "Missing step" } else { "Difference" };
+        facts.push(Entry::new(name, evidence));
     }
     if *events > 0 {
         facts.push(Entry::new("Steps", format::plural(*events, "event", "events")));
@@ -120,22 +119,22 @@ fn commands(report: &Report, found: &Conformance, divergence: &FoundDivergence) 
 fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
     let explanation = divergence.explanation.as_deref().unwrap_or("no such step");
     let event = divergence.event.as_deref().unwrap_or("initial state");
-    if link == Link::L6 {
+    if link == Link::Interleavings {
         let part = |lead: &str, sentences| PartView { lead: format::capitalised(lead), fields: Vec::new(), sentences };
         let told = divergence.explanation.iter().flat_map(|why| why.lines()).map(ToOwned::to_owned).collect();
         return [
-            SideView { title: "Property", parts: vec![part(label(&divergence.property), Vec::new())] },
+            SideView { title: "Property", parts: vec![part(&divergence.property, Vec::new())] },
             SideView { title: "Counterexample", parts: vec![part(event, told)] },
         ];
     }
     let (model_title, code_title) = match link {
-        Link::L5 => ("Client history", "Last event of the code"),
-        Link::L3 => ("Model requires", "Code does"),
-        Link::Model | Link::L1 | Link::L2 | Link::L6 => ("Model allows", "Code does"),
+        Link::ClientHistories => ("Client history", "Last event of the code"),
+        Link::ModelDrivenTests => ("Model requires", "Code does"),
+        Link::Model | Link::Refinement | Link::TraceValidation | Link::Interleavings => ("Model allows", "Code does"),
     };
     // Model-driven testing puts what the code lacks before the model's action.
     let (event, action) = match event.rsplit_once(": ") {
-        Some((event, action)) if link == Link::L3 => (event, Some(action)),
+        Some((event, action)) if link == Link::ModelDrivenTests => (event, Some(action)),
         _ => (event, None),
     };
     let (reason, state) = format::reason_and_state(explanation);

@@ -137,7 +137,7 @@ pub(super) fn mark_of_links(report: &Report) -> Option<Mark> {
     verdicts.into_iter().find_map(|(verdict, tone)| {
         let results = report.conformances.iter().filter(|found| found.verdict == verdict);
         let links: BTreeSet<_> = results.map(|found| found.link).collect();
-        let links = links.into_iter().map(format::link_name).collect::<Vec<_>>().join(", ");
+        let links = links.into_iter().map(Link::name).collect::<Vec<_>>().join(", ");
         (!links.is_empty()).then(|| Mark::new(tone, format!("{}: {links}", format::conformance(verdict))))
     })
 }

@@ -4,7 +4,6 @@ use super::{Mark, worst};
 use crate::files::MutantKey;
 use crate::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
-use proofmark_registry::labels::{self, label};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
 use std::collections::BTreeSet;
 
@@ -109,7 +108,7 @@ impl ColumnView {
         let owed = || of_link().filter(|result| !result.property.is_empty());
         let (killed_of_owed, owed) = (owed().filter(killed).count(), owed().count());
         Self {
-            name: format::capitalised(&format::link(link)),
+            name: format::capitalised(link.name()),
             killed: match all - killed_of_owed {
                 more if owed == 0 => format!("{more}, none required"),
                 0 => format!("{killed_of_owed} of {owed}"),
@@ -146,7 +145,7 @@ impl CellView {
     fn new(link: Link, result: Option<&MutantResult>) -> Self {
         let Some(result) = result else {
             let mark = Mark::new("plain", "not run");
-            return Self { link: format::link_name(link), mark, details: Vec::new(), key: None, file: None };
+            return Self { link: link.name(), mark, details: Vec::new(), key: None, file: None };
         };
         let mut details = vec![evidence(result)];
         details
@@ -162,13 +161,7 @@ impl CellView {
             None => "stress tests alone: not caught".to_owned(),
         }));
         details.retain(|detail| !detail.is_empty());
-        Self {
-            link: format::link_name(link),
-            mark: outcome(result),
-            details,
-            key: Some(MutantKey::of(result)),
-            file: None,
-        }
+        Self { link: link.name(), mark: outcome(result), details, key: Some(MutantKey::of(result)), file: None }
     }
 }
 
@@ -193,8 +186,8 @@ pub(crate) fn expectation(mutant: &MutantResult) -> String {
 }
 
 fn expected(mutant: &MutantResult) -> String {
-    let link = format::link(mutant.link);
-    match (mutant.link, labels::of_evidence(&mutant.property).as_str()) {
+    let link = mutant.link;
+    match (mutant.link, mutant.property.as_str()) {
         (Link::Model, "") => "expected the mutant to survive".to_owned(),
         (Link::Model, property) => format!("expected “{property}” to fail"),
         (_, "") if is_in_guard(mutant) => format!("{link} need not catch it"),
@@ -205,7 +198,7 @@ fn expected(mutant: &MutantResult) -> String {
 
 /// Returns what caught a mutant, as a clause; `None` if nothing did.
 pub(crate) fn reported(mutant: &MutantResult) -> Option<String> {
-    let by = label(mutant.by.as_ref()?);
+    let by = mutant.by.as_deref()?;
     Some(if mutant.link == Link::Model { format!("“{by}” failed") } else { format!("reported “{by}”") })
 }
 
@@ -227,7 +220,7 @@ fn lead(number: usize, results: &[&MutantResult]) -> Mark {
 }
 
 fn evidence(result: &MutantResult) -> String {
-    match (result.verdict, result.by.as_deref().map(label), labels::of_evidence(&result.property).as_str()) {
+    match (result.verdict, result.by.as_deref(), result.property.as_str()) {
         (MutantVerdict::Killed, Some(by), _) => format!("by “{by}”"),
         (MutantVerdict::Killed, None, _) | (_, None, "") => String::new(),
         (_, Some(by), "") => format!("“{by}”, though expected to miss it"),

@@ -19,8 +19,8 @@
 //! may be violated. With the bug, those actions are taken too, and the behaviour ends with the last violation.
 
 use super::play::{ScriptMismatch, ScriptOutcome, ScriptVerdict};
-use crate::labels;
 use crate::{Case, ModelEntry};
+use proofmark_check::counterexample_file::current_name;
 use proofmark_input::excerpt::{FileError, Wrong, offset};
 use proofmark_input::names::InputError;
 use std::ops::Range;
@@ -227,9 +227,10 @@ fn parse(find: &Find<'_>, text: &str) -> Result<(Script, Case, Option<Case>), Wr
     let mut lines = lines;
     for line in &mut lines {
         let Statement::Violated(property) = &mut line.statement else { continue };
-        let Some(name) = labels::resolve(property, names()) else {
+        let current = current_name(property, names());
+        let Some(name) = names().find(|name| *name == current) else {
             let what = format!("property of {model} at this bound");
-            let error = InputError::unknown(&what, property, names().map(labels::label));
+            let error = InputError::unknown(&what, property, names());
             return Err(Wrong::from_input_error(&error, line.place.clone()));
         };
         name.clone_into(property);

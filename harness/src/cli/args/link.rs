@@ -19,49 +19,43 @@ pub(super) fn parser() -> impl TypedValueParser<Value = Link> {
 struct LinkValue {
     link: Link,
     name: &'static str,
-    aliases: &'static [&'static str],
     help: &'static str,
 }
 
 impl LinkValue {
     fn by_name(&self) -> PossibleValue {
-        PossibleValue::new(self.name).aliases(self.aliases.iter().copied()).help(self.help)
+        PossibleValue::new(self.name).help(self.help)
     }
 
     fn by_code(&self) -> PossibleValue {
-        PossibleValue::new(self.link.name()).help(format!("Same as {}", self.name))
+        PossibleValue::new(self.link.code()).help(format!("Same as {}", self.name))
     }
 }
 
 static VALUES: [LinkValue; 5] = [
     LinkValue {
-        link: Link::L1,
+        link: Link::Refinement,
         name: "refinement",
-        aliases: &[],
         help: "The model allows every step of the code, at small bounds",
     },
     LinkValue {
-        link: Link::L2,
+        link: Link::TraceValidation,
         name: "trace-validation",
-        aliases: &["traces"],
         help: "Simulated runs with faults are behaviours of the model",
     },
     LinkValue {
-        link: Link::L3,
+        link: Link::ModelDrivenTests,
         name: "model-driven-tests",
-        aliases: &["tests"],
         help: "The code can take the model's steps; for a `Protocol`, only those that need no message",
     },
     LinkValue {
-        link: Link::L5,
+        link: Link::ClientHistories,
         name: "client-histories",
-        aliases: &["histories"],
         help: "The client histories of simulated runs are linearizable",
     },
     LinkValue {
-        link: Link::L6,
+        link: Link::Interleavings,
         name: "interleavings",
-        aliases: &[],
         help: "The model allows every interleaving of threads",
     },
 ];

@@ -28,7 +28,8 @@ impl<'a> DriverResult<'a> {
     pub(super) fn new(link: &Link, outcome: &'a Outcome, time: Duration) -> Self {
         let coverage = &outcome.coverage;
         let (verdict, reason) = verdict_and_reason(outcome);
-        let mut found = Conformance::new(&link.name, links::Link::L3, coverage.runs as usize, coverage.steps);
+        let mut found =
+            Conformance::new(&link.name, links::Link::ModelDrivenTests, coverage.runs as usize, coverage.steps);
         found.verdict = verdict;
         found.seconds = time.as_secs_f64();
         // These few names must be static, and a process runs each driver once.
@@ -92,7 +93,7 @@ impl<'a> DriverResult<'a> {
             "{style}{:10}{style:#}  {}, {}: {}, {}, {}",
             format::conformance(found.verdict),
             found.system,
-            format::link(found.link),
+            found.link.name(),
             details.coverage,
             format::judged(found.link, found.steps),
             duration(found.seconds)

@@ -197,7 +197,7 @@ impl Session<'_> {
             let request = start.asked();
             let desk = ExplorerState::new(Arc::clone(self.registry), self.store.clone(), self.program.clone(), start);
             let has_actors = saved.steps.first().is_some_and(|step| is_of_actors(&step.state));
-            desk.offer(id.clone(), saved);
+            desk.add_counterexample(id.clone(), saved);
             // If the replay fails, so does the page, whose warning has the reason.
             if has_actors && let Ok(Ok(diagram)) = panics::catch(|| diagram::of(&desk, &id)) {
                 diagrams.insert(id.clone(), diagram);

@@ -242,9 +242,9 @@ fn a_mutant_that_nothing_notices_is_said_to_survive() {
     let cut = Options { max_states: Some(2), ..Options::default() };
     assert_eq!(survives(mutant, Link::Model, "ci", &[], &cut), None);
     // A mutant of code that this link must miss.
-    let of_runs = MutantEntry { expected: vec![(Link::L2, "count")], ..mutant.clone() };
+    let of_runs = MutantEntry { expected: vec![(Link::TraceValidation, "count")], ..mutant.clone() };
     assert_eq!(
-        survives(&of_runs, Link::L1, "ci", &[], &Options::default()).unwrap(),
+        survives(&of_runs, Link::Refinement, "ci", &[], &Options::default()).unwrap(),
         "goes-to-two survives here: no property fails; this check need not catch it; trace validation must"
     );
     assert_eq!(ends(self::registry(), &["check", "pair", "--mutant", "goes-to-two", "--bound", "ci"]), exit::OK);

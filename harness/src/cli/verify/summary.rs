@@ -10,9 +10,8 @@ use proofmark_check::Compared;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_registry::labels::label;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
-use proofmark_report::format::{self, count, duration, judged, plural};
+use proofmark_report::format::{count, duration, judged, plural};
 use proofmark_vocabulary::Profile;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -117,9 +116,9 @@ fn kills(results: &[MutantResult]) -> Vec<String> {
         let killers: Vec<_> = results.iter().filter(|result| result.verdict == MutantVerdict::Killed).collect();
         let MutantResult { mutant, target, link, by, .. } = killers.first()?;
         let how = if *link == Link::Model {
-            format!("the model {target}, by {}", plain(by.as_deref().map(label).unwrap_or_default()))
+            format!("the model {target}, by {}", plain(by.as_deref().unwrap_or_default()))
         } else {
-            let links: Vec<_> = killers.iter().map(|result| format::link(result.link)).collect();
+            let links: Vec<_> = killers.iter().map(|result| result.link.name()).collect();
             format!("the code of {target}, by {}", links.join(", "))
         };
         Some(format!("{GOOD}{:10}{GOOD:#}  {mutant} in {how}", "killed"))
@@ -196,7 +195,7 @@ fn conforms(found: &Conformance, work: &Work<'_>) -> Option<String> {
         Some(model) if model != system => format!("the model {model}"),
         _ => "its model".to_owned(),
     };
-    Some(format!("code: {system} conforms to {model}: {}, {}", format::link(*link), judged(*link, *steps)))
+    Some(format!("code: {system} conforms to {model}: {link}, {}", judged(*link, *steps)))
 }
 
 /// Lists the checks of the selected models and systems that the options have excluded.

@@ -97,7 +97,7 @@ fn a_server_that_is_cut_off_deposes_nobody() {
     cluster.deliver(|_| true);
     assert!(cluster.nodes.iter().all(|node| node.server.log().promised() == ballot));
     cluster.pass_time(&[0], 2);
-    assert!(cluster.leaders().is_empty(), "a leader without a quorum steps down");
+    assert!(cluster.leaders().is_empty(), "a leader hears from a quorum or steps down");
 }
 
 #[test]

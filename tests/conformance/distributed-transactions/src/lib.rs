@@ -32,7 +32,7 @@ use proofmark_conform::steps::{Cluster, Envelope, Event, Node, Protocol, Run, Sc
 use proofmark_core::{Input, NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::shards::{Answer, Bug, Leader, Message, ShardId};
-use proofmark_model_parts::{Few, renamed};
+use proofmark_model_parts::Few;
 use proofmark_model_serializable_transactions::{
     self as model, Action, Body, Budget, Guard, SerializableTransactions, State, Step,
 };
@@ -200,31 +200,19 @@ impl Protocol for Transactions {
         let is_first = |epoch| state.shards[i].coordinators.first().is_some_and(|first| first.next.epoch == epoch);
         Some(match step {
             Step::Decide(_) | Step::Confirm(_) if self.proposed > 1 => {
-                renamed!(
-                    "an outcome is not applied before the earlier operations in the log",
-                    released = "an outcome waits for its turn in the log"
-                )
+                "an outcome is not applied before the earlier operations in the log"
             }
             Step::Forget(id) if is_acknowledged(id) => "a leader forgets decisions only when it repeats messages",
             Step::Begin(epoch, _) if self.deposals && is_first(epoch) => "a deposed leader gets no requests",
             Step::Begin(_, request) if state.shards[i].sessions.iter().any(|(id, _)| *id == request.id) => {
-                renamed!(
-                    "a leader does not begin a request that it knows to be answered",
-                    released = "a leader does not begin a request whose answer it sees"
-                )
+                "a leader does not begin a request that it knows to be answered"
             }
             Step::Refuse(_) => "a participant votes no only after a conflict, or for an attempt that has ended",
-            Step::Abandon(_) => renamed!(
-                "the test does not make the log refuse an operation in every state",
-                released = "a log seldom refuses an operation"
-            ),
-            Step::TimeOut(_) => renamed!(
-                "an attempt expires only after a whole period without progress",
-                released = "an attempt expires only after a whole period without news"
-            ),
+            Step::Abandon(_) => "the test does not make the log refuse an operation in every state",
+            Step::TimeOut(_) => "an attempt expires only after a whole period without progress",
             Step::TakeOver if self.refusals => "a takeover that was refused must be proposed again",
             Step::TakeOver if !state.shards[i].coordinators.is_empty() => {
-                renamed!("the test does not depose a leader in every state", released = "a leader is seldom deposed")
+                "the test does not depose a leader in every state"
             }
             Step::Tell(_, id) if is_acknowledged(id) => "a commit is repeated only until it is acknowledged",
             _ => return None,

@@ -32,7 +32,6 @@ use proofmark_core::{NodeId, Time, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::failure_detector::{Bug, Config, Detector, Join, Message, Probe, ProbeId, Settings};
 use proofmark_model_failure_detector::{self as model, Action};
-use proofmark_model_parts::renamed;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::time::Duration;
 
@@ -65,20 +64,8 @@ impl Protocol for FailureDetector {
     const MUTANTS: &'static [CodeMutant<Bug>] = mutants::MUTANTS;
     const RUN_PROPERTIES: &'static [&'static str] = properties::OF_RUNS;
     const ABSENT: &'static [(&'static str, &'static str)] = &[
-        (
-            "Join",
-            renamed!(
-                "the code joins with two messages instead of one atomic step",
-                released = "a join is two messages, whose rumours are explained one by one"
-            ),
-        ),
-        (
-            "Stabilise",
-            renamed!(
-                "becoming timely is a step of the network and not of a node",
-                released = "no node knows when the network is timely"
-            ),
-        ),
+        ("Join", "the code joins with two messages instead of one atomic step"),
+        ("Stabilise", "becoming timely is a step of the network and not of a node"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -184,14 +171,10 @@ impl Protocol for FailureDetector {
 
     fn leaves_out(&self, _: &model::State, action: &Action) -> Option<&'static str> {
         match action {
-            Action::Timeout(..) => Some(renamed!(
-                "a probe times out only for the member whose turn it is",
-                released = "a node probes its members in turn"
-            )),
-            Action::Ack(_) | Action::Reach(..) | Action::Relay(..) | Action::Gossip(..) => Some(renamed!(
-                "a node acknowledges, relays or gossips only when a message arrives",
-                released = "it needs a message"
-            )),
+            Action::Timeout(..) => Some("a probe times out only for the member whose turn it is"),
+            Action::Ack(_) | Action::Reach(..) | Action::Relay(..) | Action::Gossip(..) => {
+                Some("a node acknowledges, relays or gossips only when a message arrives")
+            }
             _ => None,
         }
     }

@@ -5,11 +5,11 @@ use proofmark_conform::links::{CodeMutant, Link};
 use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_impl::failure_detector::Bug;
 
-const EXPLORED: (Link, &str) = (Link::L1, REFINES);
-const GOES_BACK: (Link, &str) = (Link::L1, NO_EARLIER_STATE);
-const SIMULATED: (Link, &str) = (Link::L2, REFINES);
-const INACCURATE: (Link, &str) = (Link::L5, ACCURACY);
-const INCOMPLETE: (Link, &str) = (Link::L5, COMPLETENESS);
+const EXPLORED: (Link, &str) = (Link::Refinement, REFINES);
+const GOES_BACK: (Link, &str) = (Link::Refinement, NO_EARLIER_STATE);
+const SIMULATED: (Link, &str) = (Link::TraceValidation, REFINES);
+const INACCURATE: (Link, &str) = (Link::ClientHistories, ACCURACY);
+const INCOMPLETE: (Link, &str) = (Link::ClientHistories, COMPLETENESS);
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("swim-suspicion-not-per-incarnation", Bug::TimerOutlivesSuspicion)
@@ -43,7 +43,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("gossip")
         .lesson("a late rumour of a death must not override a later incarnation"),
     CodeMutant::new("no-tombstone", Bug::NoTombstone)
-        .killed_by(&[EXPLORED, GOES_BACK, SIMULATED, (Link::L3, "Remove"), INACCURATE])
+        .killed_by(&[EXPLORED, GOES_BACK, SIMULATED, (Link::ModelDrivenTests, "Remove"), INACCURATE])
         .at("pair")
         .lesson("a node must remember a removed member's incarnation in order to ignore old rumours"),
     CodeMutant::new("asks-nobody", Bug::AsksNobody)
@@ -58,7 +58,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("gossip")
         .lesson("every node must start a timer for a suspicion, since the accuser may crash"),
     CodeMutant::new("never-removes", Bug::NeverRemoves)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "Remove"), INCOMPLETE])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), (Link::ModelDrivenTests, "Remove"), INCOMPLETE])
         .at("pair")
         .lesson("dead members must eventually be removed from the list"),
     CodeMutant::new("never-reconnects", Bug::NeverReconnects)

@@ -4,7 +4,6 @@ use super::FailureDetector;
 use proofmark_conform::steps::{Cluster, Event, FAULT_FREE_PERIOD, Node, Run, State};
 use proofmark_core::NodeId;
 use proofmark_impl::failure_detector::{Detector, Member, Status};
-use proofmark_model_parts::renamed;
 use proofmark_vocabulary::Temporal;
 use std::collections::BTreeMap;
 
@@ -67,14 +66,7 @@ pub(super) fn judge(cluster: &FailureDetector, run: &Run<Detector>) -> Result<()
 }
 
 pub(super) const OF_RUNS: &[&str] = &[ACCURACY, COMPLETENESS];
-pub(super) const ACCURACY: &str = renamed!(
-    "eventually, all running nodes consider each other alive",
-    released = "in the end, all running nodes hold each other alive"
-);
-pub(super) const COMPLETENESS: &str = renamed!(
-    "eventually, all nodes remove a crashed member",
-    released = "in the end, all have removed a member that is down"
-);
+pub(super) const ACCURACY: &str = "eventually, all running nodes consider each other alive";
+pub(super) const COMPLETENESS: &str = "eventually, all nodes remove a crashed member";
 pub(super) const NO_EARLIER_STATE: &str = "no member returns to an earlier state";
-const NO_LATER_INCARNATION: &str =
-    renamed!("no rumour has a later incarnation than its member", released = "no rumour is ahead of its member");
+const NO_LATER_INCARNATION: &str = "no rumour has a later incarnation than its member";

@@ -44,7 +44,7 @@ pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Conformanc
         LEVELS.iter().find(|(_, property)| Some(*property) == evidence).map_or(Level::LeaseTimes, |&(it, _)| it);
     let Recording { initial, operations, .. } = recording;
     let answered = operations.iter().filter_map(Operation::answered).count();
-    let mut found = Conformance::new("", Link::L5, 1, answered as u64);
+    let mut found = Conformance::new("", Link::ClientHistories, 1, answered as u64);
     let failure = recording.failure.clone().map(|failure| FoundDivergence { events: operations.len(), ..failure });
     let failure = misjudged(operations).or(failure);
     let result = Search::new(initial, operations, level).run();

@@ -34,7 +34,7 @@ impl Suite for Processes {
     }
 
     fn links(&self) -> &'static [Link] {
-        &[Link::L2, Link::L5]
+        &[Link::TraceValidation, Link::ClientHistories]
     }
 
     fn mutants(&self) -> Vec<MutantEntry> {

@@ -58,7 +58,7 @@ impl Suite for Simulator {
     }
 
     fn links(&self) -> &'static [Link] {
-        if self.0 == Load::Shards { &[Link::L5] } else { &[Link::L2, Link::L5] }
+        if self.0 == Load::Shards { &[Link::ClientHistories] } else { &[Link::TraceValidation, Link::ClientHistories] }
     }
 
     fn mutants(&self) -> Vec<MutantEntry> {
@@ -136,7 +136,7 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
     }
     let of_node = if *load == Load::Store { mutants::OF_STORE } else { mutants::OF_LOCK_HOST };
     let planted = (mutants::planted(of_node, plan.mutant), mutants::planted(mutants::OF_LOCKS, plan.mutant));
-    let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::L2);
+    let needs_trace = plan.keeps_recordings || plan.links.contains(&Link::TraceValidation);
     match protocol {
         Protocol::Raft => {
             let new: NewRecorder<Node<Raft<Entry>>> = match load {

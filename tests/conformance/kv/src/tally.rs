@@ -53,9 +53,11 @@ impl Checked {
     pub(crate) fn new(seed: u64, recording: Recording, part: &Part<'_>) -> Result<Self, String> {
         let mutant = part.plan.mutant;
         let check = |link: &Link| match (link, part.load) {
-            (Link::L2, Load::Store) if part.protocol == Protocol::Paxos => running::check(&recording.trace),
-            (Link::L2, Load::Store) => trace::check(&recording.trace),
-            (Link::L2, Load::Locks) => locks::trace::check(&recording.trace),
+            (Link::TraceValidation, Load::Store) if part.protocol == Protocol::Paxos => {
+                running::check(&recording.trace)
+            }
+            (Link::TraceValidation, Load::Store) => trace::check(&recording.trace),
+            (Link::TraceValidation, Load::Locks) => locks::trace::check(&recording.trace),
             (_, Load::Store) => Ok(history::check(&recording, mutants::evidence(mutants::OF_STORE, mutant))),
             (_, Load::Locks) => Ok(locks::history::check(&recording)),
             (_, Load::Shards) => shards::history::check(&recording, mutants::evidence(mutants::OF_SHARDS, mutant)),
@@ -74,9 +76,9 @@ impl Tally {
     ) -> Self {
         let begin = |&link: &Link| {
             let kinds = match (link, load) {
-                (Link::L2, Load::Store) if *protocol == Protocol::Paxos => running::KINDS,
-                (Link::L2, Load::Store) => trace::KINDS,
-                (Link::L2, Load::Locks) => LogJudge::KINDS,
+                (Link::TraceValidation, Load::Store) if *protocol == Protocol::Paxos => running::KINDS,
+                (Link::TraceValidation, Load::Store) => trace::KINDS,
+                (Link::TraceValidation, Load::Locks) => LogJudge::KINDS,
                 (_, Load::Store) => history::KINDS,
                 (_, Load::Locks) => locks::history::KINDS,
                 (_, Load::Shards) => shards::history::KINDS,
@@ -183,9 +185,9 @@ mod tests {
     use super::*;
 
     fn verdict(has_crash: bool, kinds: &[&'static str], steps: u64, is_cut_short: bool) -> ConformVerdict {
-        let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::L5], 0..1));
+        let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::ClientHistories], 0..1));
         let mut tally = Tally::new(&parts[0], &[Fault::Crash], &[]);
-        let (mut recording, mut run) = (Recording::default(), Conformance::new("kv", Link::L5, 1, steps));
+        let (mut recording, mut run) = (Recording::default(), Conformance::new("kv", Link::ClientHistories, 1, steps));
         recording.fired.count(if has_crash { Fault::Crash } else { Fault::Loss });
         run.witnessed = kinds.iter().map(|&kind| (kind, 1)).collect();
         tally.add(Checked { seed: 0, recording, results: vec![run] });
@@ -204,10 +206,11 @@ mod tests {
     #[test]
     fn a_run_without_steps_counts_only_if_no_run_has_any() {
         for (steps, expected) in [(0, ConformVerdict::Vacuous), (1, ConformVerdict::Ok)] {
-            let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::L2], 0..2));
+            let parts = Part::all("kv", Load::Store, &Plan::new(vec![Link::TraceValidation], 0..2));
             let mut tally = Tally::new(&parts[0], &[], &[]);
-            let empty = Conformance { verdict: ConformVerdict::Vacuous, ..Conformance::new("kv", Link::L2, 1, 3) };
-            for run in [empty, Conformance::new("kv", Link::L2, 1, steps)] {
+            let empty =
+                Conformance { verdict: ConformVerdict::Vacuous, ..Conformance::new("kv", Link::TraceValidation, 1, 3) };
+            for run in [empty, Conformance::new("kv", Link::TraceValidation, 1, steps)] {
                 tally.add(Checked { seed: 0, recording: Recording::default(), results: vec![run] });
             }
             assert_eq!(tally.finish(false, false)[0].verdict, expected);

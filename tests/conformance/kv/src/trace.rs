@@ -40,7 +40,7 @@ struct Last {
 /// Checks a trace.
 pub(crate) fn check(text: &str) -> Result<Conformance, String> {
     if text.is_empty() {
-        return Ok(Conformance::new("", Link::L2, 1, 0));
+        return Ok(Conformance::new("", Link::TraceValidation, 1, 0));
     }
     let mut found = RaftTraces.judge(&[Source { name: TRACE_FILE, text }]).map_err(|error| error.to_string())?.found;
     // The variable that a faulty recovery gets wrong depends on the moment of the crash.

@@ -23,7 +23,7 @@ impl Suite for CrashPoints {
     }
 
     fn links(&self) -> &'static [Link] {
-        &[Link::L5]
+        &[Link::ClientHistories]
     }
 
     fn mutants(&self) -> Vec<MutantEntry> {
@@ -31,7 +31,7 @@ impl Suite for CrashPoints {
     }
 
     fn run(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, String> {
-        let (started, mut found) = (Instant::now(), Conformance::new(self.name(), Link::L5, 0, 0));
+        let (started, mut found) = (Instant::now(), Conformance::new(self.name(), Link::ClientHistories, 0, 0));
         found.mutant = plan.mutant.map(ToOwned::to_owned);
         for seed in plan.seeds.clone().step_by(SEED_STEP) {
             if watch.interrupted() {

@@ -36,7 +36,6 @@ use proofmark_core::{Never, NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::locks::service::{Bug, Mode};
 use proofmark_model_lock_service::{self as model, Action, Resource};
-use proofmark_model_parts::renamed;
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use world::{Config, NAME, TICK, World};
 
@@ -227,9 +226,6 @@ pub fn row() -> SystemEntry {
 const NODE: NodeId = NodeId(0);
 
 const FENCED: &str = "two holders never both write through the fence";
-const NO_CONFLICTING_BELIEFS: &str = renamed!(
-    "clients never believe that they hold conflicting locks",
-    released = "conflicting guards never both report held"
-);
+const NO_CONFLICTING_BELIEFS: &str = "clients never believe that they hold conflicting locks";
 /// Refinement cannot check this: the model may lose a grant, which also explains a master that never sends it.
 const GRANT_ANSWERS_AT_ONCE: &str = "a grant answers the waiting call at once";

@@ -41,7 +41,6 @@ use proofmark_core::{Never, NodeId};
 use proofmark_model_lock_table::{
     self as model, Action, FairTable, Guard, MOST_GENERATIONS, Policy, Step, of_generation, of_mode, place,
 };
-use proofmark_model_parts::renamed;
 use proofmark_protocols::Planted;
 use proofmark_protocols::locks::table::entry::{Entry, Waiting};
 use proofmark_protocols::locks::table::{Bug, Mode};
@@ -90,7 +89,7 @@ impl LockTable {
             let is_deadlocked = |cluster: &Cluster<Self>, s: &State<Entries>| {
                 (0..cluster.system().owners).any(|owner| search_finds_cycle(s, owner))
             };
-            properties.push(Temporal::can(renamed!("can deadlock", released = "can wait in a circle"), is_deadlocked));
+            properties.push(Temporal::can("can deadlock", is_deadlocked));
         }
         properties
     }
@@ -245,8 +244,7 @@ const NO_UNUSED_ENTRY: &str = "a key that nobody holds or waits for has no entry
 
 /// The name of the property that deadlocks are found. The model need not search for cycles, so no link detects a missed
 /// one.
-const DETECTS_DEADLOCK: &str =
-    renamed!("a deadlocked owner detects the deadlock", released = "who waits in a circle finds it");
+const DETECTS_DEADLOCK: &str = "a deadlocked owner detects the deadlock";
 
 fn deadlocks_are_detected(cluster: &Cluster<LockTable>, s: &State<Entries>) -> bool {
     cluster.system().detects_deadlock(s).all(|holds| holds)
@@ -441,10 +439,7 @@ impl Mapping for TableMapping {
 
     fn leaves_out(&self, state: &model::State, action: &Step) -> Option<&'static str> {
         let granted = (0..self.0.rules.owners).find(|&owner| state.grant.get(owner).is_some())?;
-        (*action != Action::Learn(granted).into()).then_some(renamed!(
-            "an owner learns of its grant in the step that grants it",
-            released = "a grant is learnt of in the step that brings it"
-        ))
+        (*action != Action::Learn(granted).into()).then_some("an owner learns of its grant in the step that grants it")
     }
 
     fn leaves_open(&self, state: &model::State, action: &Step) -> Option<&'static str> {

@@ -9,7 +9,7 @@ fn the_code_takes_every_step_of_the_model_and_no_other() {
     let set = [("fairness".to_owned(), "eventual".to_owned())];
     let links = row().links;
     let plan = Plan { seeds: 0..50, set: &set, ..Plan::default() };
-    let simulated = links.simulate(&plan, &[Link::L2], &()).unwrap().remove(0);
+    let simulated = links.simulate(&plan, &[Link::TraceValidation], &()).unwrap().remove(0);
     for (found, _) in [simulated, links.drive(&plan, &()).unwrap()] {
         assert_eq!(found.verdict, ConformVerdict::Ok, "{}: {:?}", found.link, found.divergence);
         assert!(found.witnessed["Retry"] > 0 && found.witnessed["Expire"] > 0, "{:?}", found.witnessed);

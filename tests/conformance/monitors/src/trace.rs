@@ -58,7 +58,7 @@ impl<'a, O> Trace<'a, O> {
         &'t self,
         mut observe: impl FnMut(&'t Value, O) -> Result<(), Refusal>,
     ) -> Result<TraceResult, FileError> {
-        let mut found = Conformance::new(self.kind.model, Link::L2, 1, self.stream.count() as u64);
+        let mut found = Conformance::new(self.kind.model, Link::TraceValidation, 1, self.stream.count() as u64);
         let mut latest = VecDeque::new();
         let mut accepted = 0;
         let mut events = self.stream.events();

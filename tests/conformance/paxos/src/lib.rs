@@ -34,7 +34,6 @@ use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario, St
 use proofmark_core::{NodeId, Time};
 use proofmark_mapping_replicated_log as runs;
 use proofmark_model_multi_paxos::{self as model, Action, Budget, Guard, MultiPaxos, Step};
-use proofmark_model_parts::renamed;
 use proofmark_protocols::Planted;
 use proofmark_protocols::paxos::{self, Bug, Config, Log, Members, Message, Request, Role};
 use proofmark_protocols::replicated::ReplicatedLog;
@@ -235,42 +234,18 @@ impl Protocol for Paxos {
         let voters = state.servers[i].configuration().voters;
         Some(match step {
             Step::Prepare | Step::Propose(_) if !voters.contains(i) => {
-                renamed!(
-                    "a server that is not a voter leads only to transfer its leadership",
-                    released = "a server that does not vote leads only to hand over"
-                )
+                "a server that is not a voter leads only to transfer its leadership"
             }
-            Step::Prepare if self.pre_vote => renamed!(
-                "a server starts a ballot only after a quorum has granted pre-votes",
-                released = "a server first asks for pre-votes"
-            ),
-            Step::Propose(model::Value::Stop(_)) => renamed!(
-                "a server becomes a voter only after it has caught up as a learner",
-                released = "new voters first get the log as learners"
-            ),
-            Step::Propose(_) if self.clients.transfers => renamed!(
-                "a leader refuses requests during a leadership transfer",
-                released = "a leader that hands over takes no requests"
-            ),
-            Step::Trim if self.keep > 0 => renamed!(
-                "a server does not trim the slots that it keeps for slow followers",
-                released = "a server keeps slots for slow followers"
-            ),
+            Step::Prepare if self.pre_vote => "a server starts a ballot only after a quorum has granted pre-votes",
+            Step::Propose(model::Value::Stop(_)) => "a server becomes a voter only after it has caught up as a learner",
+            Step::Propose(_) if self.clients.transfers => "a leader refuses requests during a leadership transfer",
+            Step::Trim if self.keep > 0 => "a server does not trim the slots that it keeps for slow followers",
             Step::Heartbeat if voters.without(i).is_empty() => {
-                renamed!(
-                    "the only voter may have no follower to send a heartbeat to",
-                    released = "a leader may be the only member"
-                )
+                "the only voter may have no follower to send a heartbeat to"
             }
             Step::Answer => "an acceptor answers only when it is asked",
-            Step::StepDown => renamed!(
-                "a proposer does not step down while a quorum answers",
-                released = "a proposer keeps its ballot while a quorum answers"
-            ),
-            Step::SaveChosen => renamed!(
-                "the last chosen slot is saved only together with other records",
-                released = "the chosen prefix is saved with other records"
-            ),
+            Step::StepDown => "a proposer does not step down while a quorum answers",
+            Step::SaveChosen => "the last chosen slot is saved only together with other records",
             _ => return None,
         })
     }

@@ -8,15 +8,15 @@ use proofmark_mapping_replicated_log::{AGREE, READS_ALL, RECOVERS};
 use proofmark_protocols::paxos::Bug;
 
 /// Refinement must find a step that the model forbids.
-const EXPLORED: (Link, &str) = (Link::L1, REFINES);
+const EXPLORED: (Link, &str) = (Link::Refinement, REFINES);
 /// Trace validation must find such a step in a simulated run.
-const SIMULATED: (Link, &str) = (Link::L2, REFINES);
+const SIMULATED: (Link, &str) = (Link::TraceValidation, REFINES);
 /// A client history must show servers that commit different values.
-const DISAGREE: (Link, &str) = (Link::L5, AGREE);
+const DISAGREE: (Link, &str) = (Link::ClientHistories, AGREE);
 /// A client history must show a read that misses an earlier commit.
-const STALE_READ: (Link, &str) = (Link::L5, READS_ALL);
+const STALE_READ: (Link, &str) = (Link::ClientHistories, READS_ALL);
 /// A client history must show a cluster that does not recover after faults cease.
-const NO_PROGRESS: (Link, &str) = (Link::L5, RECOVERS);
+const NO_PROGRESS: (Link, &str) = (Link::ClientHistories, RECOVERS);
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("paxos-stale-promise-counted", Bug::StalePromiseCounted)
@@ -31,14 +31,14 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("log-pair")
         .lesson("a promise reports each vote for the slot in which it was cast"),
     CodeMutant::new("dpaxos-quorum-safety", Bug::SmallPrepareQuorum)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Sync"), DISAGREE])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "Sync"), DISAGREE])
         .at("write-one")
         .lesson("every prepare quorum must intersect every accept quorum"),
     CodeMutant::new("paxos-accept-needs-equal-ballot", Bug::AcceptNeedsEqualBallot)
         .killed_by(&[EXPLORED, SIMULATED, NO_PROGRESS])
         .lesson("an acceptor that has missed phase 1 still accepts the ballot's proposals"),
     CodeMutant::new("paxos-ballot-not-persisted", Bug::BallotNotPersisted)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Prepare")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "Prepare")])
         .lesson("a ballot is durable before it is used"),
     CodeMutant::new("multipaxos-forward-lost", Bug::NeverResends)
         .killed_by(&[NO_PROGRESS])
@@ -85,18 +85,18 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("async-disk")
         .lesson("the leader's own vote counts only once it is durable"),
     CodeMutant::new("heartbeats-end", Bug::HeartbeatsEnd)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "Heartbeat"), NO_PROGRESS])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), (Link::ModelDrivenTests, "Heartbeat"), NO_PROGRESS])
         .lesson("a leader sets its heartbeat timer again each time it fires"),
     CodeMutant::new("snapshot-drops-votes", Bug::SnapshotDropsVotes)
         .killed_by(&[EXPLORED, SIMULATED, DISAGREE])
         .at("snapshots")
         .lesson("a snapshot must keep the votes for later slots, since a quorum may rely on them"),
     CodeMutant::new("stale-round-counted", Bug::StaleRoundCounted)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "BeginRead")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "BeginRead")])
         .at("reads")
         .lesson("a confirmation counts only for its own round of reads"),
     CodeMutant::new("read-joins-round", Bug::ReadJoinsRound)
-        .killed_by(&[(Link::L1, READS_WAIT_FOR_NEW_ROUND)])
+        .killed_by(&[(Link::Refinement, READS_WAIT_FOR_NEW_ROUND)])
         .at("reads")
         .lesson("a read waits for the next round, since the current one may have been confirmed before it"),
     CodeMutant::new("proposes-after-stop", Bug::ProposesAfterStop)
@@ -112,7 +112,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("members-learner")
         .lesson("learners do not count towards a quorum"),
     CodeMutant::new("checkpoint-drops-promise", Bug::CheckpointDropsPromise)
-        .killed_by(&[(Link::L2, SAME_RECOVERY)])
+        .killed_by(&[(Link::TraceValidation, SAME_RECOVERY)])
         .at("three-snapshots")
         .lesson("a checkpoint replaces all records, so it must include the promised ballot"),
 ];

@@ -75,7 +75,7 @@ struct Violation {
 /// If a line was not written by a [`Judge`].
 pub fn check(text: &str) -> Result<Conformance, String> {
     let mut facts = Facts::default();
-    let mut found = Conformance::new("", Link::L2, 1, 0);
+    let mut found = Conformance::new("", Link::TraceValidation, 1, 0);
     for (number, text) in (1..).zip(text.lines()) {
         let Line { node, event } = serde_json::from_str(text).map_err(|error| format!("line {number}: {error}"))?;
         let Err(Violation { property, event, reason }) = facts.check(node, event, &mut found) else { continue };

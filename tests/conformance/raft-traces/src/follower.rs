@@ -340,7 +340,7 @@ impl Follower {
         missing: Vec<String>,
         show: impl Fn(usize) -> Shown,
     ) -> TraceResult {
-        let mut found = Conformance::new("raft", Link::L2, 1, events as u64);
+        let mut found = Conformance::new("raft", Link::TraceValidation, 1, events as u64);
         let reason = end.as_ref().map(|(_, before, end)| (*before, end.why.clone(), end.is_certain));
         let beside = self.latest.beside(&self.names, reason, &show);
         if let Some((at, before, Unexplained { evidence, why, is_certain })) = end {

@@ -1,82 +1,52 @@
 //! The steps of the model that the code never takes on purpose, each with its reason.
 
 use crate::Raft;
-use proofmark_model_parts::renamed;
 use proofmark_model_raft::{self as model, Action};
 
 /// The kinds of action that the code lacks.
 pub(crate) const ABSENT: &[(&str, &str)] = &[
-    (
-        "Lose",
-        renamed!(
-            "losing a message is a step of the network and not of a server",
-            released = "a message is lost on its way, not at a server"
-        ),
-    ),
-    (
-        "ExpireLease",
-        renamed!(
-            "a server takes no step when its lease expires because it only reads the clock",
-            released = "a lease expires by the clock, between two steps"
-        ),
-    ),
-    (
-        "ReportUnreachable",
-        renamed!(
-            "the code's transport never reports that a follower is unreachable",
-            released = "a leader learns of lost messages from its followers alone"
-        ),
-    ),
+    ("Lose", "losing a message is a step of the network and not of a server"),
+    ("ExpireLease", "a server takes no step when its lease expires because it only reads the clock"),
+    ("ReportUnreachable", "the code's transport never reports that a follower is unreachable"),
 ];
 
 impl Raft {
     /// Returns the reason why the code does not take a step that the model allows, if it has one.
     pub(crate) fn exemption(&self, state: &model::State, action: &Action) -> Option<&'static str> {
         match *action {
-            Action::Timeout(i) if state.fresh.contains(i) => Some(renamed!(
-                "a server starts no election within the minimum election timeout after it hears from a leader",
-                released = "the shortest election timeout passes before another"
-            )),
-            Action::RequestVote(i, _) if self.has_asked(state, i) => Some(renamed!(
-                "a candidate asks each server for its vote only once",
-                released = "a candidate asks each server once"
-            )),
-            Action::BecomeLeader(i) if self.async_disk && !is_vote_durable(state, i) => Some(renamed!(
-                "a candidate does not become leader until its own vote is durable",
-                released = "a candidate counts its own vote when that is durable"
-            )),
-            Action::Compact(..) if self.keep > 0 => Some(renamed!(
-                "a server does not compact the entries that it keeps for slow followers",
-                released = "a server keeps entries for slow followers"
-            )),
-            Action::Compact(..) if self.cut_logs => Some(renamed!(
-                "compaction cannot be compared because the model sees only a part of the log",
-                released = "a log that is cut has other indexes"
-            )),
-            Action::ReportSnapshot(_, _, false) => Some(renamed!(
-                "a snapshot counts as failed only when the follower reports missing parts",
-                released = "a follower reports that it lacks parts of a snapshot"
-            )),
-            Action::ChangeConfiguration(i, next) if !self.is_next(state, i, next) => Some(renamed!(
-                "a server becomes a voter only after it has caught up as a learner",
-                released = "new voters first get the log as learners"
-            )),
-            Action::ChangeConfiguration(i, _) if state.transferee.get(i).is_some() => Some(renamed!(
-                "a leader starts no membership change during a leadership transfer",
-                released = "a leader that hands over does not change the members"
-            )),
-            Action::LeaveJoint(i) | Action::StepDown(i) if !has_committed_in_term(state, i) => Some(renamed!(
-                "a new leader continues a membership change only after it commits an entry of its term",
-                released = "a new leader first commits an entry of its own term"
-            )),
-            Action::ReadIndex(i) if state.reading.get(i) > 0 => Some(renamed!(
-                "new reads wait until the previous round of reads has ended",
-                released = "reads wait for the end of the round before"
-            )),
-            Action::ClientRequest(i) if state.transferee.get(i).is_some() => Some(renamed!(
-                "a leader refuses requests during a leadership transfer",
-                released = "a leader that hands over takes no requests"
-            )),
+            Action::Timeout(i) if state.fresh.contains(i) => {
+                Some("a server starts no election within the minimum election timeout after it hears from a leader")
+            }
+            Action::RequestVote(i, _) if self.has_asked(state, i) => {
+                Some("a candidate asks each server for its vote only once")
+            }
+            Action::BecomeLeader(i) if self.async_disk && !is_vote_durable(state, i) => {
+                Some("a candidate does not become leader until its own vote is durable")
+            }
+            Action::Compact(..) if self.keep > 0 => {
+                Some("a server does not compact the entries that it keeps for slow followers")
+            }
+            Action::Compact(..) if self.cut_logs => {
+                Some("compaction cannot be compared because the model sees only a part of the log")
+            }
+            Action::ReportSnapshot(_, _, false) => {
+                Some("a snapshot counts as failed only when the follower reports missing parts")
+            }
+            Action::ChangeConfiguration(i, next) if !self.is_next(state, i, next) => {
+                Some("a server becomes a voter only after it has caught up as a learner")
+            }
+            Action::ChangeConfiguration(i, _) if state.transferee.get(i).is_some() => {
+                Some("a leader starts no membership change during a leadership transfer")
+            }
+            Action::LeaveJoint(i) | Action::StepDown(i) if !has_committed_in_term(state, i) => {
+                Some("a new leader continues a membership change only after it commits an entry of its term")
+            }
+            Action::ReadIndex(i) if state.reading.get(i) > 0 => {
+                Some("new reads wait until the previous round of reads has ended")
+            }
+            Action::ClientRequest(i) if state.transferee.get(i).is_some() => {
+                Some("a leader refuses requests during a leadership transfer")
+            }
             _ => None,
         }
     }

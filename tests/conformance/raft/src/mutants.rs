@@ -7,11 +7,11 @@ use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_protocols::raft::Bug;
 
 /// The exhaustive refinement check must catch the bug.
-const EXPLORED: (Link, &str) = (Link::L1, REFINES);
+const EXPLORED: (Link, &str) = (Link::Refinement, REFINES);
 /// Trace validation of simulated runs must catch the bug.
-const SIMULATED: (Link, &str) = (Link::L2, REFINES);
+const SIMULATED: (Link, &str) = (Link::TraceValidation, REFINES);
 /// The check of client histories must see servers commit different entries.
-const DISAGREE: (Link, &str) = (Link::L5, AGREE);
+const DISAGREE: (Link, &str) = (Link::ClientHistories, AGREE);
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("raft-term-vote-not-persisted", Bug::VoteNotPersisted)
@@ -42,7 +42,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .killed_by(&[EXPLORED, SIMULATED])
         .lesson("a server has one vote in a term"),
     CodeMutant::new("nebula-term-regress-double-vote", Bug::TermLowered)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .lesson("terms never decrease"),
     CodeMutant::new("openraft-prevote-joint-deadlock", Bug::RefusedTermIgnored)
         .killed_by(&[EXPLORED, SIMULATED])
@@ -57,7 +57,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("pre-vote")
         .lesson("a pre-vote changes nothing at the server that grants it"),
     CodeMutant::new("raft-fig8-commit-old-term", Bug::CommitsOldTerm)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Sync")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "Sync")])
         .at("conflicts")
         .lesson("a leader must not commit an entry of an earlier term by counting its replicas (Figure 8)"),
     CodeMutant::new("openraft-blank-log-not-flushed", Bug::UnsyncedCounted)
@@ -69,11 +69,11 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("conflicts")
         .lesson("the hint in a rejection is not a match index"),
     CodeMutant::new("raft-stale-ae-erases-log", Bug::ReplacesAll)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .at("window")
         .lesson("a late AppendEntries must not delete the entries after its own"),
     CodeMutant::new("ccf-early-ae-truncation", Bug::HeartbeatTruncates)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .at("window")
         .lesson("a follower truncates its log only at a conflicting entry"),
     CodeMutant::new("ccf-stepdown-rollback-quorumlog", Bug::RollsBack)
@@ -92,7 +92,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("window-bytes")
         .lesson("a window is full when any of its limits is reached"),
     CodeMutant::new("window-not-freed", Bug::WindowNotFreed)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .at("window-messages")
         .lesson("an acknowledgement makes room in the window"),
     CodeMutant::new("appends-without-match", Bug::AppendsWithoutMatch)
@@ -100,44 +100,48 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("conflicts")
         .lesson("a follower appends entries only if its log matches the leader's at the previous index"),
     CodeMutant::new("raft-partial-partition-livelock", Bug::LeadsUnheard)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "CheckQuorum")])
         .at("check-quorum")
         .lesson("a leader that hears from no quorum steps down"),
     CodeMutant::new("zeebe-two-leaders-one-term", Bug::VotesAgain)
         .killed_by(&[EXPLORED, SIMULATED])
         .lesson("a server that has voted refuses all others in this term"),
     CodeMutant::new("heartbeat-phantom-contact", Bug::RefusalIsContact)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .at("check-quorum")
         .lesson("a leader steps down when it receives a rejection with a later term"),
     CodeMutant::new("akka-raft-heartbeat-commit", Bug::HeartbeatCommitIgnored)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .lesson("followers learn the commit index from heartbeats too"),
     CodeMutant::new("stalled-disk-ignored", Bug::StalledDiskIgnored)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "CheckQuorum")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "CheckQuorum")])
         .at("async-quorum")
         .lesson("a leader whose disk stalls answers no client, and must let others lead"),
     CodeMutant::new("heartbeats-end", Bug::HeartbeatsEnd)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "HeartbeatResponse"), (Link::L5, RECOVERS)])
+        .killed_by(&[
+            (Link::Refinement, TAKES_ALL),
+            (Link::ModelDrivenTests, "HeartbeatResponse"),
+            (Link::ClientHistories, RECOVERS),
+        ])
         .lesson("a leader must restart its heartbeat timer each time that it fires"),
     CodeMutant::new("reads-unconfirmed", Bug::ReadsUnconfirmed)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "ReadIndex"), (Link::L5, READS_ALL)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "ReadIndex"), (Link::ClientHistories, READS_ALL)])
         .at("reads")
         .lesson("a leader answers reads once a quorum has confirmed that it still leads"),
     CodeMutant::new("reads-in-earlier-term", Bug::ReadsInEarlierTerm)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, READS_ALL)])
         .at("reads")
         .lesson("a new leader's commit index may be stale, so reads wait until it commits an entry of its term"),
     CodeMutant::new("etcd-readindex-retry-stale", Bug::RoundsAlike)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "ReadIndex")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "ReadIndex")])
         .at("reads-again")
         .lesson("responses for an earlier read must not confirm a later one (etcd-io/etcd#20418)"),
     CodeMutant::new("follower-reads-early", Bug::FollowerReadsEarly)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, READS_ALL)])
         .at("follower-reads")
         .lesson("a follower answers a read only once its commit index has reached the read index"),
     CodeMutant::new("tikv-readindex-fastpath-stale", Bug::StaleReadIndex)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, READS_ALL)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, READS_ALL)])
         .at("follower-reads")
         .lesson("the read index that a leader gives a follower must not be below the leader's commit index"),
     CodeMutant::new("lease-read-transfer-ignored", Bug::TransferKeepsLease)
@@ -161,11 +165,11 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("leases-late")
         .lesson("a promise not to vote also holds in a later term"),
     CodeMutant::new("compacts-uncommitted", Bug::CompactsUncommitted)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, IN_ORDER)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, IN_ORDER)])
         .at("snapshots")
         .lesson("a snapshot replaces only committed entries"),
     CodeMutant::new("etcd-ae-after-compaction-panic", Bug::SendsReplaced)
-        .killed_by(&[(Link::L1, TAKES_ALL), SIMULATED, DISAGREE])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), SIMULATED, DISAGREE])
         .at("snapshots")
         .lesson("a leader sends a snapshot if the follower's next entry is compacted"),
     CodeMutant::new("openraft-purged-prev-as-conflict", Bug::ReplacedIsConflict)
@@ -181,15 +185,15 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("snapshots-again")
         .lesson("a leader stops sending a snapshot once its log has the follower's next entry"),
     CodeMutant::new("dragonboat-swallowed-persist-error", Bug::SnapshotNotWritten)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L5, RECOVERS)])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ClientHistories, RECOVERS)])
         .at("snapshots")
         .lesson("a snapshot is durable before it is acknowledged"),
     CodeMutant::new("snapshots-mixed", Bug::SnapshotsMixed)
-        .killed_by(&[(Link::L1, RESTORES)])
+        .killed_by(&[(Link::Refinement, RESTORES)])
         .at("snapshots-again")
         .lesson("a follower must not combine parts of different snapshots"),
     CodeMutant::new("transfers-early", Bug::TransfersEarly)
-        .killed_by(&[EXPLORED, SIMULATED, (Link::L3, "Transfer")])
+        .killed_by(&[EXPLORED, SIMULATED, (Link::ModelDrivenTests, "Transfer")])
         .at("transfer-log")
         .lesson("the target of a transfer needs the leader's whole log"),
     CodeMutant::new("appends-in-transfer", Bug::AppendsInTransfer)
@@ -197,7 +201,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("transfer-log")
         .lesson("a leader refuses commands during a transfer, or the target never catches up"),
     CodeMutant::new("transfer-never-ends", Bug::TransferNeverEnds)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L3, "AbortTransfer")])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), (Link::ModelDrivenTests, "AbortTransfer")])
         .at("transfer")
         .lesson("a leader aborts a transfer whose target is not elected in time"),
     CodeMutant::new("late-timeout-now", Bug::LateTimeoutNowObeyed)
@@ -213,7 +217,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("members")
         .lesson("a leader commits an entry of its term before it starts a membership change"),
     CodeMutant::new("etcd-joint-autoleave-stuck", Bug::JointNotLeft)
-        .killed_by(&[(Link::L1, TAKES_ALL), (Link::L5, RECOVERS)])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), (Link::ClientHistories, RECOVERS)])
         .at("members")
         .lesson("a new leader completes its predecessor's joint change"),
     CodeMutant::new("etcd-autoleave-multiple", Bug::JointLeftTwice)
@@ -225,15 +229,15 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("members")
         .lesson("a joint membership needs a majority of the old voters and one of the new"),
     CodeMutant::new("nuraft-ignore-uncommitted-conf", Bug::UncommittedIgnored)
-        .killed_by(&[(Link::L1, TAKES_ALL), SIMULATED])
+        .killed_by(&[(Link::Refinement, TAKES_ALL), SIMULATED])
         .at("members")
         .lesson("a configuration takes effect when it is appended, even if it is not committed"),
     CodeMutant::new("raft-joint-paper-liveness", Bug::RemovedStandsNoMore)
-        .killed_by(&[(Link::L1, TAKES_ALL)])
+        .killed_by(&[(Link::Refinement, TAKES_ALL)])
         .at("members-leave")
         .lesson("until its removal is committed, a server may be the only one that can win an election"),
     CodeMutant::new("ccf-premature-retirement", Bug::RetiresEarly)
-        .killed_by(&[(Link::L1, TAKES_ALL)])
+        .killed_by(&[(Link::Refinement, TAKES_ALL)])
         .at("members-leave")
         .lesson("a leader keeps replicating until its own removal is committed"),
     CodeMutant::new("etcd-learner-must-vote", Bug::LearnerRefuses)
@@ -249,10 +253,10 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("members-snapshots")
         .lesson("a snapshot's membership may be joint"),
     CodeMutant::new("fixed-election-timeout", Bug::FixedElectionTimeout)
-        .killed_by(&[(Link::L5, RECOVERS)])
+        .killed_by(&[(Link::ClientHistories, RECOVERS)])
         .lesson("candidates need new random timeouts, or a split vote repeats forever"),
     CodeMutant::new("older-snapshot-restored", Bug::OlderSnapshotRestored)
-        .killed_by(&[(Link::L2, SAME_RECOVERY)])
+        .killed_by(&[(Link::TraceValidation, SAME_RECOVERY)])
         .at("snapshots")
         .lesson("a restart must use the snapshot with the highest index, which may not be the last one written"),
 ];

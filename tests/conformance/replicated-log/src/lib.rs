@@ -11,7 +11,6 @@ pub use checkpoints::{Inspect, checkpoint, compare_disks};
 
 use proofmark_conform::steps::{Event, FAULT_FREE_PERIOD, Run};
 use proofmark_core::NodeId;
-use proofmark_model_parts::renamed;
 use proofmark_protocols::replicated::{ReplicatedLog, Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,13 +23,9 @@ const ONLY_REQUESTED_COMMANDS: &str = "a committed command was requested";
 /// The property that a server reports committed entries in order, without gaps or repetitions.
 pub const IN_ORDER: &str = "a server reports each entry once, in order";
 /// The integrity of snapshots, which clients make with [`snapshot`].
-pub const RESTORES: &str = renamed!(
-    "a snapshot matches the entries that it replaces",
-    released = "a snapshot is that of the entries that it replaces"
-);
+pub const RESTORES: &str = "a snapshot matches the entries that it replaces";
 /// Linearizability of reads.
-pub const READS_ALL: &str =
-    renamed!("a read reflects all earlier commits", released = "a read shows all that was committed before it");
+pub const READS_ALL: &str = "a read reflects all earlier commits";
 /// Liveness of elections and replication.
 pub const RECOVERS: &str = "a leader is elected and commits its log after faults cease";
 const READS_ANSWERED: &str = "every read is answered or refused after faults cease";

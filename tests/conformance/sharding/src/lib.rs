@@ -37,7 +37,6 @@ use proofmark_conform::steps::{Cluster, Event, Node, Protocol, Run, Scenario};
 use proofmark_core::{NodeId, Time};
 use proofmark_impl::Planted;
 use proofmark_impl::sharding::{Bug, Settings};
-use proofmark_model_parts::renamed;
 use proofmark_model_sharding::{self as model, Action};
 use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal, Value};
 use std::num::NonZeroUsize;
@@ -179,26 +178,14 @@ impl Protocol for Sharding {
     fn leaves_out(&self, state: &model::State, action: &Action) -> Option<&'static str> {
         let model = self.model();
         Some(match *action {
-            Action::Send(..) => renamed!(
-                "a router sends only the writes that clients request",
-                released = "a router sends only what clients ask for"
-            ),
-            Action::Learn(..) => renamed!(
-                "a router learns a view only when a command is refused or not answered",
-                released = "a router learns only when a command is refused or not answered"
-            ),
-            Action::Freeze(..) => renamed!(
-                "a donor freezes only after it has copied every key once",
-                released = "a donor freezes when it has gone through all keys"
-            ),
+            Action::Send(..) => "a router sends only the writes that clients request",
+            Action::Learn(..) => "a router learns a view only when a command is refused or not answered",
+            Action::Freeze(..) => "a donor freezes only after it has copied every key once",
             Action::Copy(node, key) => {
                 let arc = model.arc_of(key);
                 let mut keys = (arc..model.keys).step_by(model.arcs);
                 if usize::from(state.roles[node][arc].view) < state.latest() {
-                    renamed!(
-                        "a donor that gets no answer aborts instead of copying again if there is a newer view",
-                        released = "a donor without an answer aborts if it can"
-                    )
+                    "a donor that gets no answer aborts instead of copying again if there is a newer view"
                 } else if keys.find(|&key| !state.counted[node].contains(key)) == Some(key) {
                     return None;
                 } else {

@@ -5,7 +5,6 @@ use super::Sharding;
 use super::member::{Command, List, Member, Message, Part};
 use proofmark_conform::steps::{Cluster, Event, Node, State};
 use proofmark_impl::sharding::{self, ArcState, Phase, Shard};
-use proofmark_model_parts::renamed;
 use proofmark_vocabulary::Temporal;
 
 pub(super) fn of_cluster(cluster: &Sharding) -> Vec<Temporal<Cluster<Sharding>>> {
@@ -72,7 +71,6 @@ fn reads_are_fresh(before: &State<Member>, _: &Event<Member>, after: &State<Memb
 }
 
 pub(super) const ONE_HOLDER: &str = "at most one shard holds an arc";
-pub(super) const NOT_LOST_OR_REPEATED: &str =
-    renamed!("an acknowledged write is neither lost nor repeated", released = "an acknowledged write is kept, once");
+pub(super) const NOT_LOST_OR_REPEATED: &str = "an acknowledged write is neither lost nor repeated";
 pub(super) const CAN_LEARN_OF_ABORT: &str = "a receiver can learn of an abort";
 pub(super) const READS_MISS_NO_WRITE: &str = "a read misses no acknowledged write";

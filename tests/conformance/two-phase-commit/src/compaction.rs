@@ -6,13 +6,11 @@
 use super::TwoPhase;
 use proofmark_conform::cluster::{Cluster, State, System};
 use proofmark_core::Core;
-use proofmark_model_parts::renamed;
 use proofmark_protocols::internal::compact_two_phase;
 use proofmark_protocols::two_phase::{Bug, Node};
 use proofmark_vocabulary::Clause;
 
-pub(super) const PRESERVES_RECOVERY: &str =
-    renamed!("compaction preserves recovery", released = "compaction changes no recovery");
+pub(super) const PRESERVES_RECOVERY: &str = "compaction preserves recovery";
 
 /// Returns whether the invariant is checked: without a bug, and with the bugs of compaction. Other bugs that damage a
 /// log would violate it too, and so hide the evidence that is expected of them.

@@ -31,7 +31,6 @@ use proofmark_conform::links::{self, CodeMutant, Linked};
 use proofmark_conform::mapping::{Field, Mapping, Refines};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{NodeId, Wait};
-use proofmark_model_parts::renamed;
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_model_two_phase_commit::{self as model, Action};
 use proofmark_protocols::Planted;
@@ -150,32 +149,19 @@ impl System for TwoPhase {
         let refines = refines.map(|(index, name)| Temporal::refinement(name, Refines::instance(self.mapping(), index)));
         let mut claims: Vec<_> = refines.collect();
 
-        claims.push(Temporal::always(
-            renamed!("a reported commit is durable", released = "a client is told of durable commits"),
-            reported_commits_are_durable,
-        ));
+        claims.push(Temporal::always("a reported commit is durable", reported_commits_are_durable));
         claims.push(Temporal::always(IN_DOUBT_HOLD_LOCKS, in_doubt_hold_locks));
-        claims.push(Temporal::always(
-            renamed!("a client gets at most one response", released = "a client is told once"),
-            at_most_one_response,
-        ));
-        claims.push(Temporal::always(
-            renamed!("every decision is reported to its client", released = "who is decided about is told"),
-            decisions_are_reported,
-        ));
+        claims.push(Temporal::always("a client gets at most one response", at_most_one_response));
+        claims.push(Temporal::always("every decision is reported to its client", decisions_are_reported));
         claims.push(Temporal::always(WAITERS_HAVE_TIMERS, waiters_have_timers));
         if compaction::is_checked(self.bug) {
             claims.push(Temporal::always(compaction::PRESERVES_RECOVERY, compaction::preserves_recovery));
         }
 
-        claims.push(Temporal::can(
-            renamed!("can report a commit to its client", released = "can tell of a commit"),
-            |_, s: &State<Node>| reported_commits(s) > 0,
-        ));
-        claims.push(Temporal::can(
-            renamed!("can report an abort to its client", released = "can tell of an abort"),
-            |_, s: &State<Node>| reported_commits(s) < s.replies.len(),
-        ));
+        claims.push(Temporal::can("can report a commit to its client", |_, s: &State<Node>| reported_commits(s) > 0));
+        claims.push(Temporal::can("can report an abort to its client", |_, s: &State<Node>| {
+            reported_commits(s) < s.replies.len()
+        }));
 
         if self.simulated {
             claims.extend(links::claims(self));
@@ -249,13 +235,10 @@ const REFINES: [&str; 3] = [
     "refines two-phase-commit, third transaction",
 ];
 
-const WAITERS_HAVE_TIMERS: &str = renamed!("every waiter has a timer", released = "who waits has a timer");
+const WAITERS_HAVE_TIMERS: &str = "every waiter has a timer";
 
 /// The model has no locks, so this invariant checks them.
-const IN_DOUBT_HOLD_LOCKS: &str = renamed!(
-    "exactly the transactions in doubt hold locks",
-    released = "who is in doubt holds its locks, and nobody else"
-);
+const IN_DOUBT_HOLD_LOCKS: &str = "exactly the transactions in doubt hold locks";
 
 /// Returns the number of replies that report a commit.
 fn reported_commits(s: &State<Node>) -> usize {
@@ -443,14 +426,10 @@ impl Mapping for Transactions {
         let has_yes_vote = (0..self.spec.participants).any(|p| s.msgs.contains(p));
 
         match action {
-            _ if counted_all && *action != Action::TmCommit => Some(renamed!(
-                "the coordinator commits in the step in which it counts the last vote",
-                released = "the last vote is counted and acted upon in one step"
-            )),
-            Action::TmAnswer if !has_yes_vote => Some(renamed!(
-                "only a participant that has voted yes asks for the outcome",
-                released = "who has not voted does not ask"
-            )),
+            _ if counted_all && *action != Action::TmCommit => {
+                Some("the coordinator commits in the step in which it counts the last vote")
+            }
+            Action::TmAnswer if !has_yes_vote => Some("only a participant that has voted yes asks for the outcome"),
             _ => None,
         }
     }

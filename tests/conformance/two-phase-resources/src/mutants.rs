@@ -6,16 +6,25 @@ use proofmark_conform::steps::{REFINES, TAKES_ALL};
 use proofmark_protocols::two_phase::resources::Bug;
 
 /// The evidence of a step that the model forbids, and after which only some resources commit.
-const BREAKS_ATOMICITY: &[(Link, &str)] = &[(Link::L1, REFINES), (Link::L2, REFINES), (Link::L5, ATOMIC)];
+const BREAKS_ATOMICITY: &[(Link, &str)] =
+    &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES), (Link::ClientHistories, ATOMIC)];
 /// The evidence of a step that the model forbids, but whose harm no client history shows.
-const DIVERGES: &[(Link, &str)] = &[(Link::L1, REFINES), (Link::L2, REFINES)];
+const DIVERGES: &[(Link, &str)] = &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES)];
 /// The evidence of a commit that is forgotten before it is durable. A checkpoint then releases its waiting messages,
 /// although the log has no record of it.
-const ENDS_EARLY: &[(Link, &str)] =
-    &[(Link::L1, REFINES), (Link::L2, REFINES), (Link::L3, "Checkpoint"), (Link::L5, ATOMIC)];
+const ENDS_EARLY: &[(Link, &str)] = &[
+    (Link::Refinement, REFINES),
+    (Link::TraceValidation, REFINES),
+    (Link::ModelDrivenTests, "Checkpoint"),
+    (Link::ClientHistories, ATOMIC),
+];
 /// The evidence of a wrong checkpoint. The exhaustive search reports that the code never takes the correct one.
-const WRONG_CHECKPOINT: &[(Link, &str)] =
-    &[(Link::L1, TAKES_ALL), (Link::L2, REFINES), (Link::L3, "Checkpoint"), (Link::L5, ATOMIC)];
+const WRONG_CHECKPOINT: &[(Link, &str)] = &[
+    (Link::Refinement, TAKES_ALL),
+    (Link::TraceValidation, REFINES),
+    (Link::ModelDrivenTests, "Checkpoint"),
+    (Link::ClientHistories, ATOMIC),
+];
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("no-counts-as-yes", Bug::NoCountsAsYes)
@@ -43,11 +52,11 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .killed_by(ENDS_EARLY)
         .lesson("a listing that lacks a transaction proves no commit, since it may precede the prepare"),
     CodeMutant::new("lists-once", Bug::ListsOnce)
-        .killed_by(&[(Link::L5, NONE_IN_DOUBT)])
+        .killed_by(&[(Link::ClientHistories, NONE_IN_DOUBT)])
         .at("two-incarnations")
         .lesson("listings must be repeated, since a prepare can take effect after the first one"),
     CodeMutant::new("never-resends", Bug::NeverResends)
-        .killed_by(&[(Link::L5, NONE_IN_DOUBT)])
+        .killed_by(&[(Link::ClientHistories, NONE_IN_DOUBT)])
         .at("two-incarnations")
         .lesson("a commit is sent until it is acknowledged"),
     CodeMutant::new("checkpoint-drops-partial-commits", Bug::CheckpointDropsPartialCommits)

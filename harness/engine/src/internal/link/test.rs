@@ -69,7 +69,7 @@ pub enum GivenPin {
 #[track_caller]
 pub fn given_pin(link: &Link, environment: &Environment) -> GivenPin {
     let Link { name, model, config, .. } = link;
-    let pin = environment.pin_if(|saved| match saved.kind.as_str() {
+    let pin = environment.pin_of_model_if(model, |saved| match saved.kind.as_str() {
         KIND => saved.model == name_in_files(name),
         _ => !config.expected_failures.contains(&saved.property) && model_failure::belongs_to(saved, name, model),
     });

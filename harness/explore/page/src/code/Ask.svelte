@@ -1,6 +1,5 @@
 <!-- Which run to look at: of the simulator, of threads, of a recorded trace, or a divergence that was kept. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import type { AskedRun, Kept, SystemRow, Whole } from "../api";
   import { readJson } from "../json";
   import type { Server } from "../server";
@@ -155,7 +154,7 @@
       <select class="field" value="" onchange={choose}>
         <option value="">choose a divergence</option>
         {#each kept as { id, model, mutant, property } (id)}
-          <option value={id}>{id}: {model}{mutant === null ? "" : ` with ${mutant}`}, {labelOf(property)}</option>
+          <option value={id}>{id}: {model}{mutant === null ? "" : ` with ${mutant}`}, {property}</option>
         {/each}
       </select>
     </label>

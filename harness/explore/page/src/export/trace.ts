@@ -1,6 +1,5 @@
 /** A behaviour as Markdown. */
 
-import { labelOf } from "../labels";
 import type { Case, Path, State, Value } from "../api";
 import { writeJson } from "../json";
 import { inline } from "../value";
@@ -23,7 +22,7 @@ export function markdown(
   const constants = Object.entries(model.constants).map(([name, value]) => `${escaped(name)} = ${code(inline(value))}`);
   const lines = [`# ${escaped(model.model)} at ${escaped(model.bound)}${planted}`, "", escaped(model.about), ""];
   if (constants.length > 0) lines.push(`Constants: ${constants.join(", ")}.`, "");
-  if (property !== null) lines.push(`Property: ${escaped(labelOf(property))}.`, "");
+  if (property !== null) lines.push(`Property: ${escaped(property)}.`, "");
   lines.push("Open it with", "", ...fenced(model.commands.explore), "", `## ${count(steps.length, "step")}`, "");
   const first = known[0];
   if (first) lines.push("Initial state:", "", ...fenced(writeJson(first.value, 2), "json"), "");
@@ -34,9 +33,9 @@ export function markdown(
       lines.push(`   - ${path === "" ? "the state" : code(path)}: ${held(before)} → ${held(after)}`);
     }
     for (const { claim, why } of step.violates) {
-      lines.push(`   - **violates ${escaped(labelOf(claim))}**${why === null ? "" : `: ${escaped(why)}`}`);
+      lines.push(`   - **violates ${escaped(claim)}**${why === null ? "" : `: ${escaped(why)}`}`);
     }
-    for (const claim of broken(known[index + 1])) lines.push(`   - **${escaped(labelOf(claim))} is false here**`);
+    for (const claim of broken(known[index + 1])) lines.push(`   - **${escaped(claim)} is false here**`);
   });
   if (loop !== null) lines.push("", `Back to state ${loop}.`);
   if (changed !== null) lines.push("", `The model changed at step ${changed.at}: ${escaped(changed.why)}.`);

@@ -1,6 +1,5 @@
 <!-- A step that can be taken, and what it would change. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import type { Step } from "../api";
   import { useSession } from "../session.svelte";
   import Changes from "../ui/Changes.svelte";
@@ -34,7 +33,7 @@
     <span class="preview">
       {#if step.note}<span class="soft mark">{step.note}</span>{/if}
       {#each step.violates as { claim, why } (claim)}
-        <span class="bad mark"><Icon name="warning" /> violates {labelOf(claim)}{why ? `: ${why}` : ""}</span>
+        <span class="bad mark"><Icon name="warning" /> violates {claim}{why ? `: ${why}` : ""}</span>
       {/each}
       {#if step.to === null}
         <span class="open mark"><Icon name="beyond" /> leads outside the boundary of the model</span>

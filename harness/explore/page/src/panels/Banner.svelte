@@ -1,7 +1,6 @@
 <!-- What must be known before the rest is read: a link that no longer fits, an error, a counterexample. -->
 <script lang="ts">
   import type { Truth as StateTruth } from "../api";
-  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import Searching from "../stories/Searching.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -62,7 +61,7 @@
         {#if decided && shown.verdict === "reproduced"}
           <p class="bad">
             {session.model?.mutant ? "With the planted bug, this" : "This"} run violates
-            <strong>“{labelOf(shown.property)}”</strong>{ending(shown.loop, shown.nodes.length - 1, ": it")}.
+            <strong>“{shown.property}”</strong>{ending(shown.loop, shown.nodes.length - 1, ": it")}.
           </p>
         {:else if decided && (shown.verdict !== "allowed" || shown.story.kind === "can")}
           <p><Words text={shown.words} /></p>
@@ -72,7 +71,7 @@
           {#if shown.property === ""}
             script of {count(shown.nodes.length - 1, "step")}
           {:else}
-            <strong>{labelOf(shown.property)}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
+            <strong>{shown.property}</strong>: counterexample of {count(shown.nodes.length - 1, "step")}
           {/if}{ending(shown.loop, shown.nodes.length - 1, ", which")}
           {#if shown.id}<code class="soft">{shown.id}</code>{/if}
         </p>

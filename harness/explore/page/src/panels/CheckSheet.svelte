@@ -1,6 +1,5 @@
 <!-- The real check of what is open: started, followed and stopped from here. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import { useCheck } from "../check.svelte";
   import { changedSettings, isForStepping, settingsInWords } from "../constants";
   import { useSession } from "../session.svelte";
@@ -117,7 +116,7 @@
   <ul class="list">
     {#each status?.properties ?? [] as property (property.name)}
       <li class="row wrap">
-        <span class="grow">{labelOf(property.name)} <span class="tag">{property.kind}</span></span>
+        <span class="grow">{property.name} <span class="tag">{property.kind}</span></span>
         <Verdict verdict={property.verdict} expected={property.expected} />
         {#if property.counterexample}
           {@const id = property.counterexample}

@@ -1,6 +1,5 @@
 <!-- Counterexamples: stored ones by their ID, and files. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import type { AskedRun, Kept, Run } from "../api";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
@@ -93,7 +92,7 @@
     {#each mine as row (row.id)}
       <li>
         <button class="open-it" onclick={() => open(row.id)}>
-          <span class="grow"><strong>{labelOf(row.property)}</strong> <span class="tag">{row.kind}</span></span>
+          <span class="grow"><strong>{row.property}</strong> <span class="tag">{row.kind}</span></span>
           <span class="soft"
             >{row.model} at {row.bound}{row.mutant ? `, mutant ${row.mutant}` : ""}; {row.steps} steps</span
           >

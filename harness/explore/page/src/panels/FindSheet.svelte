@@ -1,6 +1,5 @@
 <!-- Finds a path to a state or a step. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import type { AskedFind, Found } from "../api";
   import { examplesOf } from "../examples";
   import { answerWords } from "../found";
@@ -132,7 +131,7 @@
           <option value="">choose a property</option>
           {#each truths as { claim, predicate, kind } (`${claim} ${predicate}`)}
             <option value={`${claim}\n${predicate}`}
-              >{labelOf(claim)}{predicate === "state" ? "" : `, ${predicate}`} ({kind})</option
+              >{claim}{predicate === "state" ? "" : `, ${predicate}`} ({kind})</option
             >
           {/each}
         </select>
@@ -143,7 +142,7 @@
       <select class="field" bind:value={claim} aria-label="property" required>
         <option value="">choose a property</option>
         {#each steps as { name, kind } (name)}
-          <option value={name}>{labelOf(name)} ({kind})</option>
+          <option value={name}>{name} ({kind})</option>
         {/each}
       </select>
     {/if}

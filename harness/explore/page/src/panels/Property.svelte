@@ -1,6 +1,5 @@
 <!-- One claim: a line, and all of it when it is opened. -->
 <script lang="ts">
-  import { labelOf } from "../labels";
   import type { AskedFind, CheckStatus, Claim } from "../api";
   import { loopWords } from "../failure";
   import { effortWords, pathWords } from "../found";
@@ -49,7 +48,7 @@
     try {
       const result = await session.find({ goal }, { quick: true, resume });
       if (result.path) {
-        session.notice = { kind: "good", text: `${labelOf(claim.name)}: ${pathWords(result)}` };
+        session.notice = { kind: "good", text: `${claim.name}: ${pathWords(result)}` };
       } else if (result.exhaustive) {
         answer = `${none}: searched all states reachable from here`;
       } else {
@@ -78,7 +77,7 @@
           {:else}<span class="soft none" title="a property of steps or behaviours, not of single states">·</span>{/each}
         {/if}
       </span>
-      <span class="grow name" class:soft={!claim.checked}>{labelOf(claim.name)}</span>
+      <span class="grow name" class:soft={!claim.checked}>{claim.name}</span>
       <span class="tag">{claim.kind}</span>
       {#if !session.server.recorded}
         <span class="small row">

@@ -1,7 +1,6 @@
 <!-- The steps of the trail, one a line, and all of the current one. -->
 <script lang="ts">
   import { violationTags } from "../failure";
-  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import type { Node } from "../tree";
   import { useUi } from "../ui.svelte";
@@ -81,14 +80,14 @@
         {#if process}<span class="tag">{process}</span>{/if}
       </h3>
       {#each step.violates as { claim, why } (claim)}
-        <p class="bad small">violates {labelOf(claim)}{why ? `: ${why}` : ""}</p>
+        <p class="bad small">violates {claim}{why ? `: ${why}` : ""}</p>
       {/each}
       <Changes changes={step.changes} expanded />
     {:else}
       <h3>initial state</h3>
     {/if}
     {#if truths.length > 0}
-      <h3 class="watched">{labelOf(session.watched ?? "")}</h3>
+      <h3 class="watched">{session.watched}</h3>
       {#each truths as truth (truth.predicate)}
         <p class="small">
           <Truth

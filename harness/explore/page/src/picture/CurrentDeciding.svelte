@@ -3,7 +3,6 @@
   import { untrack } from "svelte";
   import type { State } from "../api";
   import type { Failure } from "../failure";
-  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import { actorsOf } from "./actors";
   import type { FailedRun } from "./deciding";
@@ -24,7 +23,7 @@
   let run = $state.raw<FailedRun | null>(null);
   $effect(() => {
     const nodes = session.trail.slice(skipped, at + 1);
-    const rest = { property: labelOf(property), actions: nodes.slice(1).map(({ step }) => step?.action ?? "") };
+    const rest = { property, actions: nodes.slice(1).map(({ step }) => step?.action ?? "") };
     let isCurrent = true;
     const show = (states: State[]) => {
       if (!isCurrent) return;

@@ -2,7 +2,6 @@
 <script lang="ts">
   import type { Case, Message, State } from "../api";
   import { flightsAt, layout, type Outage } from "../diagram/layout";
-  import { labelOf } from "../labels";
   import { useSession } from "../session.svelte";
   import { isStrict } from "../words";
   import { actorsOf } from "./actors";
@@ -43,7 +42,7 @@
       ...(plain.processes[index] ?? { role: null, down: false, values: [] }),
       highlighted: index === step.scene.process,
     }));
-    return { ...plain, processes, notes: [`This step violates “${labelOf(violation.claim)}”: ${step.action}.`] };
+    return { ...plain, processes, notes: [`This step violates “${violation.claim}”: ${step.action}.`] };
   });
   const before = $derived(session.before ? pictureOf(session.before, session.at - 1) : picture);
   const initial = $derived(pictureOf(start, 0));

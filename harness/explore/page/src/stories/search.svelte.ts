@@ -1,6 +1,7 @@
 /** Fetches the paths of stories, one at a time. The server may have to search for seconds. */
 
 import type { Story, StoryPath } from "../api";
+import { linkedStory } from "../renamed";
 import type { Server } from "../server";
 
 export interface FoundStory extends StoryPath {
@@ -23,13 +24,13 @@ export class StorySearch {
     const { signal } = this.#request;
 
     try {
-      const story = (await this.server.stories(model)).stories.find((one) => one.id === id);
+      const story = linkedStory((await this.server.stories(model)).stories, id);
       signal.throwIfAborted();
       if (!story) throw new Error(`${model} has no story \`${id}\``);
       if (story.kind !== "script") this.running = story;
 
-      const found = { ...(await this.server.story(model, id, signal)), story };
-      this.#found.set(`${model} ${id}`, found);
+      const found = { ...(await this.server.story(model, story.id, signal)), story };
+      this.#found.set(`${model} ${story.id}`, found);
       return found;
     } catch (error) {
       if (signal.aborted) return null;

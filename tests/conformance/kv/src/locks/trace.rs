@@ -40,7 +40,7 @@ pub(crate) fn check(text: &str) -> Result<Conformance, String> {
     let mut lines = text.lines().map(parse).collect::<Result<Vec<_>, _>>()?;
     lines.sort();
     lines.dedup();
-    let (mut judge, mut found) = (LogJudge::new(Planted::none()), Conformance::new("", Link::L2, 1, 0));
+    let (mut judge, mut found) = (LogJudge::new(Planted::none()), Conformance::new("", Link::TraceValidation, 1, 0));
     for Line(index, seen) in &lines {
         found.steps += u64::from(matches!(seen, Seen::Command(_)));
         let (property, why) = match seen {

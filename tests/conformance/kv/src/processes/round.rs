@@ -121,7 +121,7 @@ impl Round {
             converge(&monitor).await;
         };
         // A broken cluster may never recover, and only the check of client histories would report that.
-        if plan.mutant.is_some() && !plan.links.contains(&Link::L5) || in_time(settle).await {
+        if plan.mutant.is_some() && !plan.links.contains(&Link::ClientHistories) || in_time(settle).await {
             return Ok(None);
         }
         if self.waiting_lockers() > 0 {

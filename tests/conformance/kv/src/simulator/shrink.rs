@@ -30,7 +30,7 @@ pub(super) fn shrink(result: &mut Conformance, part: &Part<'_>, watch: &dyn Watc
     part.plan.keeps_recordings = true;
     let Some((found, recording)) = failure_of(&plan, &part) else { return };
 
-    let directory = tally::directory(&result.system, seed).join(format!("shrunk-{}", result.link));
+    let directory = tally::directory(&result.system, seed).join(format!("shrunk-{}", result.link.hyphenated()));
     let found = tally::located(found, seed, Some(tally::keep(&recording, &directory)));
     // A divergence cannot get a new field, so the plan follows the event. A page shows both on one line.
     let (event, kept) = (found.event.as_deref().unwrap_or("the start"), plan.faults.len());
