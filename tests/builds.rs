@@ -51,6 +51,15 @@ fn installed_programs_get_neither_the_simulator_nor_a_clock_that_can_be_paused()
 }
 
 #[test]
+fn the_store_and_the_ring_build_no_model_checker() {
+    let built = crates("-p proofmark-kv -p proofmark-ring-cli --edges normal,build");
+    assert!(built.iter().any(|line| name(line) == "proofmark-input"), "{built:#?}");
+    for line in &built {
+        assert!(!["stateright", "proofmark-vocabulary", "proofmark-check"].contains(&name(line)), "they build {line}");
+    }
+}
+
+#[test]
 fn an_edit_of_the_driver_rebuilds_no_model_and_no_mapping() {
     let users = crates("--workspace --invert proofmark-engine --edges normal,build");
     assert!(users.iter().any(|line| name(line) == "proofmark-registry"));

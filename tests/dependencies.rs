@@ -11,7 +11,8 @@ const RULE: &[Row] = &[
     Row { name: SUPPORT, ours: &[], stateright: false },
     Row { name: "proofmark-core", ours: &[], stateright: false },
     Row { name: "proofmark-ring-core", ours: &[], stateright: false },
-    Row { name: "proofmark-ring", ours: &["proofmark-ring-core"], stateright: false },
+    Row { name: "proofmark-text", ours: &[], stateright: false },
+    Row { name: "proofmark-ring", ours: &["proofmark-ring-core", "proofmark-text"], stateright: false },
     Row { name: "proofmark-ring-cli", ours: &["proofmark-ring", "proofmark-input"], stateright: false },
     Row { name: "proofmark-protocols", ours: &["proofmark-core"], stateright: false },
     Row {
@@ -37,7 +38,7 @@ const RULE: &[Row] = &[
     // Programs of users depend on it.
     Row { name: "proofmark-recorder", ours: &[], stateright: false },
     Row { name: "proofmark-vocabulary", ours: &[], stateright: true },
-    Row { name: "proofmark-input", ours: &["proofmark-vocabulary"], stateright: false },
+    Row { name: "proofmark-input", ours: &["proofmark-text"], stateright: false },
     Row { name: "proofmark-shrink", ours: &[], stateright: false },
     Row {
         name: "proofmark-check",
@@ -46,7 +47,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-engine",
-        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-child"],
+        ours: &["proofmark-vocabulary", "proofmark-check", "proofmark-child", "proofmark-text"],
         stateright: true,
     },
     // The tests of users depend on it alone.
@@ -86,12 +87,27 @@ const RULE: &[Row] = &[
     Row { name: "proofmark-linearizability", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.
-    Row { name: "proofmark-history", ours: &["proofmark-linearizability", "proofmark-shrink"], stateright: false },
-    Row { name: "proofmark-scenario", ours: &["proofmark-history", "proofmark-shrink"], stateright: false },
+    Row {
+        name: "proofmark-history",
+        ours: &["proofmark-linearizability", "proofmark-shrink", "proofmark-text"],
+        stateright: false,
+    },
+    Row {
+        name: "proofmark-scenario",
+        ours: &["proofmark-history", "proofmark-shrink", "proofmark-text"],
+        stateright: false,
+    },
     Row { name: "proofmark-ptrace", ours: &[], stateright: false },
     Row {
         name: "proofmark-faults",
-        ours: &["proofmark-disk", "proofmark-history", "proofmark-input", "proofmark-ptrace", "proofmark-scenario"],
+        ours: &[
+            "proofmark-disk",
+            "proofmark-history",
+            "proofmark-input",
+            "proofmark-ptrace",
+            "proofmark-scenario",
+            "proofmark-text",
+        ],
         stateright: false,
     },
     Row {
@@ -110,7 +126,7 @@ const RULE: &[Row] = &[
     },
     Row {
         name: "proofmark-row",
-        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check"],
+        ours: &["proofmark-vocabulary", "proofmark-input", "proofmark-check", "proofmark-text"],
         stateright: false,
     },
     Row {
@@ -147,6 +163,7 @@ const RULE: &[Row] = &[
             "proofmark-registry",
             "proofmark-shrink",
             "proofmark-export",
+            "proofmark-text",
         ],
         stateright: false,
     },
@@ -313,7 +330,7 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-large-benches", ours: &["proofmark-input", "proofmark-measurement"], stateright: true },
     Row { name: "proofmark-ring-benches", ours: &["proofmark-ring-core", "proofmark-measurement"], stateright: false },
-    Row { name: "proofmark-bench-runner", ours: &["proofmark-measurement"], stateright: false },
+    Row { name: "proofmark-bench-runner", ours: &["proofmark-measurement", "proofmark-text"], stateright: false },
     Row {
         name: "proofmark-actor-benches",
         ours: &["proofmark-check", "proofmark-measurement", "proofmark-vocabulary"],

@@ -110,7 +110,7 @@ fn read(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError> {
     if text.len() > MAX_LEN {
         return Err(ParseError::new(1, format!("the list is larger than {} MiB", MAX_LEN >> 20)));
     }
-    let text = &normalize(text);
+    let text = &normalize(text)?;
     let result = read_format(text, pool);
     match sheet::without_separator_line(text) {
         Some(rest) if !result.as_ref().is_ok_and(|list| !list.members.is_empty()) => read_format(rest, pool),
@@ -137,10 +137,17 @@ fn read_format(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError>
     Ok(out.finish())
 }
 
-/// Ends each line with LF, and removes byte order marks, which concatenated files can have on any line.
-fn normalize(text: &str) -> String {
-    let lines = text.lines().flat_map(|line| line.split('\r'));
-    lines.flat_map(|line| [line.trim_start_matches('\u{feff}'), "\n"]).collect()
+/// Returns the text without its byte-order mark, and with LF at the end of each line.
+fn normalize(text: &str) -> Result<String, ParseError> {
+    let mut text = proofmark_text::normalize(text);
+    if !text.is_empty() && !text.ends_with('\n') {
+        text.push('\n');
+    }
+    // This character is invisible, and would turn a server into a line that is ignored.
+    match text.lines().position(|line| line.contains('\u{feff}')) {
+        Some(index) => Err(ParseError::new(index + 1, "a byte-order mark follows the start of the file; remove it")),
+        None => Ok(text),
+    }
 }
 
 impl ParseError {

@@ -17,7 +17,6 @@ mod constants;
 mod describe;
 mod fairness;
 mod link;
-mod parsed_size;
 pub mod picture;
 mod property;
 mod refinement;
@@ -41,9 +40,3 @@ pub use value::{Change, Value};
 
 /// The traits of Stateright that a model implements, so that a model needs one import.
 pub use stateright::{Expectation, Model, Property};
-
-/// Parts for the other crates of proofmark. They are not public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::parsed_size::check as check_parsed_size;
-}

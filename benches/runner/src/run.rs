@@ -65,9 +65,10 @@ impl Line {
 
 impl Run {
     pub fn read(path: &Path) -> Result<Self> {
-        let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+        let cannot_read = || format!("cannot read {}", path.display());
+        let text = proofmark_text::decode(&fs::read(path).with_context(cannot_read)?).with_context(cannot_read)?;
         let mut run = Self { path: path.to_owned(), ..Self::default() };
-        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
+        let lines = (1..).zip(text.lines());
         for (number, line) in lines.filter(|(_, line)| !line.trim().is_empty()) {
             run.add(Line::parse(line).with_context(|| format!("{}, line {number}", path.display()))?);
         }

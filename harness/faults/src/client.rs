@@ -9,6 +9,7 @@ use crate::verdict::OUTCOMES;
 use proofmark_history::{Outcome, Value};
 use proofmark_scenario::Request;
 use proofmark_scenario::run::{Answer, Returns, returns, to_json};
+use proofmark_text::Decoder;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{ioctl_fionbio, ioctl_fionread};
 use serde_json::{Value as Json, json};
@@ -88,9 +89,7 @@ impl Pipes {
             }
         }
         let end = std::mem::take(&mut self.searched);
-        let line = String::from_utf8_lossy(self.received.drain(..=end).as_slice()).into_owned();
-        let line = line.trim_start_matches('\u{feff}').trim();
-        Ok(if line.is_empty() { Received::Nothing } else { Received::Line(line.to_owned()) })
+        decode_line(self.received.drain(..=end).as_slice())
     }
 
     /// Returns whether no process can read a request any more.
@@ -108,6 +107,20 @@ impl Pipes {
         if let Ok(written) = self.stdin.write(&self.unsent) {
             self.unsent.drain(..written);
         }
+    }
+}
+
+/// Decodes a line. A node may log any bytes, but replacing them in an answer could make different values equal.
+fn decode_line(bytes: &[u8]) -> Result<Received, String> {
+    let mut line = String::new();
+    let mut is_malformed = false;
+    Decoder::default().push_lossy(bytes, true, &mut line, |_| is_malformed = true);
+    match line.trim() {
+        "" => Ok(Received::Nothing),
+        line if is_malformed && line.starts_with('{') => {
+            Err(format!("has written `{}`, which is not UTF-8; write JSON in UTF-8", brief(line)))
+        }
+        line => Ok(Received::Line(line.to_owned())),
     }
 }
 
@@ -186,6 +199,17 @@ const LONGEST_ERROR: usize = 200;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_line_of_the_log_may_have_malformed_bytes() {
+        let line = |bytes: &[u8]| match decode_line(bytes)? {
+            Received::Line(line) => Ok(line),
+            Received::Nothing | Received::End => Err("nothing".to_owned()),
+        };
+        assert_eq!(line("\u{feff}{\"value\":\"é\"}\r\n".as_bytes()).unwrap(), "{\"value\":\"é\"}");
+        assert_eq!(line(b"caf\xe9\n").unwrap(), "caf\u{fffd}");
+        assert!(line(b"{\"value\":\"\xe9\"}\n").unwrap_err().ends_with("is not UTF-8; write JSON in UTF-8"));
+    }
 
     #[test]
     fn values_survive_json() {

@@ -39,8 +39,8 @@ impl RecordedHistory {
         }
     }
 
-    /// Reads a history like [`parse`](Self::parse) from a stream of UTF-8, of which it holds little more than an event.
-    /// In a text log, the lines without an event need not be UTF-8.
+    /// Reads a history like [`parse`](Self::parse) from a stream, of which it holds little more than an event. The
+    /// stream is UTF-8, or UTF-16 with a byte-order mark. In a text log, lines without an event may have any bytes.
     ///
     /// If the stream is empty, its last line is cut off or a limit is reached, this returns the events so far and a
     /// sentence that says why. They can show a violation, but not validity. The limits are checked after each read,
@@ -247,9 +247,6 @@ impl<'a> Events<'a> {
         let format = source.beginning(BEGINNING).and_then(|text| {
             if text.len() < BEGINNING && text.trim().is_empty() {
                 Err(End::Empty("The file is empty.".to_owned()))
-            } else if text.chars().take(2).any(|character| character == '\0') {
-                // A Latin letter in UTF-16 has a zero byte, and no history starts with one.
-                Err(End::Malformed(NOT_TEXT.to_owned()))
             } else {
                 Ok(Format::of(text))
             }
@@ -263,7 +260,7 @@ impl<'a> Events<'a> {
 
     fn read_as(&mut self, format: Format, source: &mut Source<'_>) -> Result<(), End> {
         if !matches!(format, Format::Log) {
-            source.require_utf_8()?;
+            source.require_valid()?;
         }
         match format {
             Format::Csv(header) => self.read_csv(*header, source),
@@ -447,8 +444,9 @@ fn name(value: &Value) -> &str {
 const BEGINNING: usize = 128 << 10;
 /// Largest size of a field other than the value.
 const LARGEST_NAME: usize = 1 << 20;
-const NOT_TEXT: &str = "a NUL character shows that the file is binary, or UTF-16 without a byte-order mark; save it as \
-    UTF-8";
-const NUL: &str = "there is a NUL character outside quotes, as a crash can leave; remove it";
+const NOT_TEXT: &str = "a NUL character shows that the file is binary, UTF-32, or UTF-16 without a byte-order mark; \
+    save it as UTF-8";
+const NUL: &str = "there is a NUL character outside quotes, as a crash can leave, or the file is UTF-32, or UTF-16 \
+    without a byte-order mark; remove the character, or save the file as UTF-8";
 const ONLY_TIMES: &str = "operations with `call` and `return` have no order of lines; leave out `--order-by line`";
 const CUT_OFF: &str = "the history is cut off";

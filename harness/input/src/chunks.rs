@@ -1,8 +1,8 @@
 //! Reads an input of any size once, whatever the length of its lines.
 
-use crate::decode::Decoder;
 use crate::excerpt::FileError;
 use crate::read::{cannot_read, open};
+use crate::source::Source;
 use std::io::Read;
 use std::path::Path;
 
@@ -11,14 +11,14 @@ use std::path::Path;
 pub struct Chunks {
     name: String,
     /// `None` after the last chunk or an error.
-    decoder: Option<Decoder<'static>>,
+    source: Option<Source<'static>>,
 }
 
 impl Chunks {
     /// Opens a file, a named pipe or a device.
     ///
     /// # Errors
-    /// If it cannot be read, or is in an unsupported encoding.
+    /// If it cannot be read, or has an unsupported compression.
     pub fn open(path: &Path) -> Result<Self, FileError> {
         let name = path.display().to_string();
         Self::new(&name, open(path).map_err(|why| cannot_read(&name, &why))?.0)
@@ -27,26 +27,25 @@ impl Chunks {
     /// Starts to read a stream. `name` is for messages.
     ///
     /// # Errors
-    /// If it cannot be read, or is in an unsupported encoding.
+    /// If it cannot be read, or has an unsupported compression.
     pub fn new(name: &str, reader: impl Read + 'static) -> Result<Self, FileError> {
-        let decoder = Decoder::new(reader).map_err(|why| cannot_read(name, &why))?;
-        Ok(Self { name: name.to_owned(), decoder: Some(decoder) })
+        let source = Source::new(reader).map_err(|why| cannot_read(name, &why))?;
+        Ok(Self { name: name.to_owned(), source: Some(source) })
     }
 
-    /// Returns the pieces as bytes, for a format that allows more than text. They are decompressed, and UTF-16 with a
-    /// byte-order mark becomes UTF-8. The caller must deal with NUL, CR and bytes that are not UTF-8.
+    /// Returns the pieces decompressed but not decoded, for a format in which some lines may have any bytes.
     pub fn into_bytes(mut self) -> impl Iterator<Item = Result<Vec<u8>, FileError>> {
-        std::iter::from_fn(move || self.next_with(Decoder::fill_bytes))
+        std::iter::from_fn(move || self.next_with(Source::fill_bytes))
     }
 
     fn next_with<T: Default>(
         &mut self,
-        fill: fn(&mut Decoder<'static>, &mut T) -> Result<bool, String>,
+        fill: fn(&mut Source<'static>, &mut T) -> Result<bool, String>,
     ) -> Option<Result<T, FileError>> {
         let mut chunk = T::default();
-        let has_more = fill(self.decoder.as_mut()?, &mut chunk);
+        let has_more = fill(self.source.as_mut()?, &mut chunk);
         if has_more != Ok(true) {
-            self.decoder = None;
+            self.source = None;
         }
         Some(has_more.map(|_| chunk).map_err(|why| cannot_read(&self.name, &why)))
     }
@@ -56,6 +55,6 @@ impl Iterator for Chunks {
     type Item = Result<String, FileError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.next_with(Decoder::fill)
+        self.next_with(Source::fill)
     }
 }

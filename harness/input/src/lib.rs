@@ -1,4 +1,4 @@
-//! Reads what users give: files that any editor or program has written, names, constants, durations and sizes.
+//! Reads what users give: files that any editor or program has written, names, durations and sizes.
 //!
 //! This crate is internal to proofmark: do not depend on it directly.
 //!
@@ -7,13 +7,13 @@
 #![forbid(unsafe_code)]
 
 mod chunks;
-mod decode;
 pub mod excerpt;
 pub mod names;
 mod read;
+mod source;
 mod stream;
 pub mod units;
 
 pub use chunks::Chunks;
-pub use read::{DEEPEST, Kind, LARGEST, clean, decode, read, too_large};
+pub use read::{DEEPEST, Kind, LARGEST, decode, read, too_large};
 pub use stream::{Input, Lines};

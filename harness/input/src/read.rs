@@ -8,16 +8,16 @@
 //! | UTF-8, with or without a byte-order mark | as it is |
 //! | UTF-16 with a byte-order mark, which Windows calls *Unicode* | decoded |
 //! | gzip, with one member or several | decompressed; refused if it is cut off or damaged |
-//! | another encoding | refused, with the place or the encoding |
+//! | another encoding | refused, with the line and the cause |
 //! | lines that end in CR LF or CR | as if they ended in LF |
 //! | a pipe or a device | up to the limit |
 //! | more than [`LARGEST`] bytes | refused, unread if the size is known; [`Input`](crate::Input) reads more |
 //! | JSON whose values would not fit into memory | refused before it is parsed |
 //! | JSON that is nested more than [`DEEPEST`] levels deep | refused by the parser |
 
-use crate::decode::{Decoder, with_line_feeds};
 use crate::excerpt::FileError;
-use proofmark_vocabulary::internal::check_parsed_size;
+use crate::source::Source;
+use proofmark_text::check_parsed_size;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::fs::{File, Metadata};
@@ -66,7 +66,7 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     if bytes.len() as u64 > LARGEST {
         return Err(too_large());
     }
-    whole(Decoder::new(std::io::Cursor::new(bytes))?)
+    whole(Source::new(std::io::Cursor::new(bytes))?)
 }
 
 /// Opens anything but a directory.
@@ -76,11 +76,11 @@ pub(crate) fn open(path: &Path) -> Result<(File, Metadata), String> {
     if metadata.is_dir() { Err("it is a directory".to_owned()) } else { Ok((file, metadata)) }
 }
 
-/// Returns all the text of a decoder, up to the limit.
-pub(crate) fn whole(mut decoder: Decoder<'_>) -> Result<String, String> {
+/// Returns all the text of a source, up to the limit.
+pub(crate) fn whole(mut source: Source<'_>) -> Result<String, String> {
     let mut text = String::new();
     loop {
-        let has_more = decoder.fill(&mut text)?;
+        let has_more = source.fill(&mut text)?;
         if text.len() as u64 > LARGEST {
             return Err(too_large());
         }
@@ -93,16 +93,6 @@ pub(crate) fn whole(mut decoder: Decoder<'_>) -> Result<String, String> {
 
 pub(crate) fn cannot_read(name: &str, why: &str) -> FileError {
     FileError::new(format!("error: cannot read {name}: {why}"))
-}
-
-/// Returns text that was decoded elsewhere, such as by a browser, without a byte-order mark and with lines that end in
-/// LF.
-pub fn clean(text: String) -> String {
-    let text = match text.strip_prefix('\u{feff}') {
-        Some(rest) => rest.to_owned(),
-        None => text,
-    };
-    if text.contains('\r') { with_line_feeds(&text) } else { text }
 }
 
 /// Returns the error message for a file above the limit.

@@ -2,10 +2,10 @@
 //!
 //! Compression, encodings and line endings are those of [`read`](crate::read()).
 
-use crate::decode::Decoder;
 use crate::excerpt::FileError;
 use crate::read::{LARGEST, cannot_read, open, whole};
-use proofmark_vocabulary::internal::check_parsed_size;
+use crate::source::Source;
+use proofmark_text::check_parsed_size;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
@@ -35,7 +35,7 @@ struct SharedFile {
 /// The lines of an [`Input`].
 pub struct Lines<'a> {
     name: &'a str,
-    decoder: Decoder<'a>,
+    source: Source<'a>,
     has_more: bool,
     text: String,
     /// Offset of the next line in `text`.
@@ -82,11 +82,11 @@ impl<'a> Input<'a> {
     /// Returns a new reader at the first line.
     ///
     /// # Errors
-    /// If the input cannot be read, or is in an unsupported encoding.
+    /// If the input cannot be read, or has an unsupported compression.
     pub fn lines(&self) -> Result<Lines<'_>, FileError> {
-        let decoder = self.decoder().map_err(|why| cannot_read(&self.name, &why))?;
+        let source = self.source().map_err(|why| cannot_read(&self.name, &why))?;
         let (name, text) = (&self.name, String::new());
-        Ok(Lines { name, decoder, has_more: true, text, start: 0, number: 0 })
+        Ok(Lines { name, source, has_more: true, text, start: 0, number: 0 })
     }
 
     /// Returns the whole text.
@@ -96,14 +96,14 @@ impl<'a> Input<'a> {
     pub fn read(&self) -> Result<String, FileError> {
         match self.content {
             Content::Text(text) => Ok(text.to_owned()),
-            Content::File(_) => self.decoder().and_then(whole).map_err(|why| cannot_read(&self.name, &why)),
+            Content::File(_) => self.source().and_then(whole).map_err(|why| cannot_read(&self.name, &why)),
         }
     }
 
-    fn decoder(&self) -> Result<Decoder<'_>, String> {
+    fn source(&self) -> Result<Source<'_>, String> {
         match &self.content {
-            Content::Text(text) => Decoder::new(text.as_bytes()),
-            Content::File(file) => Decoder::new(FileReader { file, offset: 0 }),
+            Content::Text(text) => Source::new(text.as_bytes()),
+            Content::File(file) => Source::new(FileReader { file, offset: 0 }),
         }
     }
 }
@@ -127,7 +127,7 @@ impl Lines<'_> {
                 return Err(cannot_read(self.name, &why));
             }
             if self.has_more {
-                self.has_more = self.decoder.fill(&mut self.text).map_err(|why| cannot_read(self.name, &why))?;
+                self.has_more = self.source.fill(&mut self.text).map_err(|why| cannot_read(self.name, &why))?;
             } else if self.text.is_empty() {
                 return Ok(None);
             } else {

@@ -111,7 +111,7 @@ impl Registry {
     /// The explorer's start page offers the first story of each model, and lists the models in the order of these.
     #[must_use]
     pub fn story(mut self, title: &'static str, script: &'static str) -> Self {
-        self.stories.push(Story { title, script });
+        self.stories.push(Story::new(title, script));
         self
     }
 

@@ -3,10 +3,11 @@
 //! Everything that a user may get wrong (names, constants, what a bound does not have) is refused when a [`Case`] is
 //! made, before anything runs.
 
+use crate::constants::choose_constants;
 use crate::subject::ActorSubject;
 use crate::{Case, Subject};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
-use proofmark_input::names::{InputError, choose};
+use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Link, Value};
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, Location};
@@ -148,7 +149,7 @@ impl ModelEntry {
     ) -> Result<Case, InputError> {
         let planted = mutant.map(|name| self.mutant(name)).transpose()?;
         let bound = self.bound(bound.or(planted.map(|planted| planted.bound)))?.clone();
-        let constants = choose(self.name, &self.constants, &bound.constants, set)?;
+        let constants = choose_constants(self.name, &self.constants, &bound.constants, set)?;
         let made = std::panic::catch_unwind(AssertUnwindSafe(|| {
             let subject = (self.build)(&constants, mutant)
                 .map_err(|refused| InputError::new(format!("{}: {refused}", self.name)))?;

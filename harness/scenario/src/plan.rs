@@ -120,7 +120,7 @@ impl Plan {
         struct Header {
             version: u64,
         }
-        let text = text.trim_start_matches('\u{feff}');
+        let text = &proofmark_text::normalize(text);
         let malformed = |error| PlanError(format!("this is not a fault plan: {error}"));
         let Header { version } = serde_json::from_str(text).map_err(malformed)?;
         if !(1..=VERSION).contains(&version) {

@@ -198,7 +198,7 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
     assert_eq!(marked.trim(), format!("a run of seed {}", headline.rsplit(' ').next().unwrap()));
     assert!(!rest.contains("\na run of seed"), "{rest}");
 
-    std::fs::write(file, b"\xff\xfe{\0").unwrap();
+    std::fs::write(file, b"{\0}\0").unwrap();
     assert!(run("PROOFMARK_PLAN", file).contains("save it as UTF-8"));
     assert!(run("PROOFMARK_PIN", file).contains("cannot use PROOFMARK_PIN"));
     assert!(run("PROOFMARK_SEEDS", "100").contains(&file.replace(".json", "-2.json")));

@@ -15,6 +15,12 @@ use proptest::prelude::*;
 use std::collections::BTreeSet;
 
 #[test]
+fn the_mark_of_a_concatenated_file_does_not_hide_a_server() {
+    let error = parse("\u{feff}a.net:1\r\n\u{feff}b.net:1\r\n").unwrap_err();
+    assert_eq!(error.to_string(), "line 2: a byte-order mark follows the start of the file; remove it");
+}
+
+#[test]
 fn spellings_of_one_list_give_the_same_members() {
     for text in [
         "a.net:1 2 x\n10.0.0.1:2 1 y",

@@ -18,7 +18,8 @@ use proofmark_check::verdict::Judgement;
 use proofmark_check::{self as check, Options, PropertyOutcome, Watch};
 use proofmark_core::Wait;
 use proofmark_input::excerpt::FileError;
-use proofmark_input::names::{self, InputError};
+use proofmark_input::names::InputError;
+use proofmark_row::internal::choose_constants;
 use proofmark_vocabulary::{Catalogued, Constants, Describe, Model, Profile, Value};
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -212,7 +213,7 @@ pub(super) struct Run<S: Linked> {
 pub(super) fn build<S: Linked>(changes: &[(&'static str, Value)], plan: &Plan<'_>) -> Result<Built<S>, InputError> {
     let refused = |refused: &dyn std::fmt::Display| InputError::new(format!("{}: {refused}", S::NAME));
     let start: Vec<_> = S::bounds()[0].constants.iter().chain(changes).cloned().collect();
-    let constants = names::choose(S::NAME, &S::constants(), &start, plan.set)?;
+    let constants = choose_constants(S::NAME, &S::constants(), &start, plan.set)?;
     let mut system = S::new(&constants, planted(S::NAME, S::MUTANTS, plan.mutant)?).map_err(|error| refused(&error))?;
     if let Some((guard, wrong)) = plan.guard
         && let Some((_, [dropped, never])) = S::guards().into_iter().nth(guard)
@@ -431,7 +432,7 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
     let refuse = |wrong: proofmark_input::excerpt::Wrong| wrong.show(shown, text);
     let constants = trace::settings(text, S::NAME, trace::SCHEMA).map_err(refuse)?;
     let unfit = |error: String| refuse(trace::in_header(text, "constants", &error));
-    let constants = names::choose(S::NAME, &S::constants(), &S::bounds()[0].constants, &constants)
+    let constants = choose_constants(S::NAME, &S::constants(), &S::bounds()[0].constants, &constants)
         .map_err(|error| unfit(error.to_string()))?;
     let system = S::new(&constants, None).map_err(|error| unfit(error.to_string()))?;
     let mapping = system.mapping();

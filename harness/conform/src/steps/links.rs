@@ -14,7 +14,8 @@ use proofmark_check::counterexample_file::{self, Saved};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Counterexample, Step, Watch};
 use proofmark_input::excerpt::FileError;
-use proofmark_input::names::{self, InputError};
+use proofmark_input::names::InputError;
+use proofmark_row::internal::choose_constants;
 use proofmark_vocabulary::{Catalogued, Change, Constants, Describe, Model, Value};
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
@@ -37,7 +38,7 @@ pub(super) fn build<P: Protocol>(
     changes: Vec<(&'static str, Value)>,
 ) -> Result<(Cluster<P>, Constants), InputError> {
     let start: Vec<_> = P::bounds()[0].constants.iter().cloned().chain(changes).collect();
-    let constants = names::choose(P::NAME, &P::constants(), &start, plan.set)?;
+    let constants = choose_constants(P::NAME, &P::constants(), &start, plan.set)?;
     let bug = planted(P::NAME, P::MUTANTS, plan.mutant)?;
     let protocol = P::new(&constants, bug).map_err(|refused| InputError::new(format!("{}: {refused}", P::NAME)))?;
     let wrong_model = plan.guard.and_then(|(guard, wrong)| {

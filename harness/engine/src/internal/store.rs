@@ -2,7 +2,7 @@
 
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
-use proofmark_vocabulary::internal::check_parsed_size;
+use proofmark_text::check_parsed_size;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -63,10 +63,9 @@ fn read_text(file: &Path) -> Result<String, String> {
         return Err(format!("it is larger than {} MiB", MAX_PIN_BYTES >> 20));
     }
 
-    // UTF-16 without a byte order mark can be valid UTF-8, with zeros between the letters.
-    let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or("it is not encoded in UTF-8")?;
-    check_parsed_size(text).map_err(|reason| format!("it {reason}"))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+    let text = proofmark_text::decode(&bytes).map_err(|error| error.to_string())?;
+    check_parsed_size(&text).map_err(|reason| format!("it {reason}"))?;
+    Ok(text)
 }
 
 /// Writes the [`file_text`] of a test's counterexample, and returns its path.

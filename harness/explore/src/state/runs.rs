@@ -170,7 +170,7 @@ fn planted(mutant: Option<&str>) -> String {
     mutant.map_or_else(String::new, |mutant| format!(" with {mutant} planted"))
 }
 
-/// Returns the text of a file that the page has sent. It sends gzip and UTF-16 as a data URL, to be decoded here.
+/// Returns the text of a file in a request. The page sends its bytes as a data URL.
 fn uploaded(text: &str) -> Result<String, RequestError> {
     let bytes = match text.strip_prefix("data:application/octet-stream;base64,") {
         Some(encoded) => BASE64_STANDARD.decode(encoded).map_err(|error| error.to_string()),

@@ -64,7 +64,7 @@ impl ExplorerState {
         let mut captions = BTreeMap::new();
         let behaviour = match source {
             Source::Script(story) => {
-                let behaviour = self.read_counterexample(story.title, story.script)?;
+                let behaviour = self.read_counterexample(story.title, &story.script)?;
                 let actions: Vec<_> = behaviour.path.steps.iter().map(|step| step.action.as_str()).collect();
                 captions = story.captions(&actions);
                 behaviour

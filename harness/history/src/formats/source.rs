@@ -4,20 +4,20 @@ use super::edn::Cursor;
 use super::scratch::Scratch;
 use super::{CUT_OFF, End, NOT_TEXT};
 use crate::Limits;
+use proofmark_text::{DecodeError, Decoder};
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Read};
 
-/// UTF-8 text that is read as it is needed. Its lines end in LF, whatever the stream has.
+/// Text that is read as it is needed. Its lines end in LF, whatever the stream has.
 ///
-/// Until the format [requires](Self::require_utf_8) UTF-8, other bytes become U+FFFD, and their lines are remembered.
+/// Until the format [requires](Self::require_valid) valid text, malformed bytes become U+FFFD, and their lines are
+/// remembered.
 pub(super) struct Source<'a> {
     reader: &'a mut dyn Read,
     limits: &'a Limits,
-    /// The buffer for reading. Its first `partial` bytes are the start of a character.
+    /// The buffer for reading.
     bytes: Vec<u8>,
-    partial: usize,
-    /// Whether the text ends with a CR of the stream, so that an LF belongs to the same line ending.
-    after_cr: bool,
+    decoder: Decoder,
     /// Number of NUL bytes with which the stream ends so far.
     nuls: usize,
     is_complete: bool,
@@ -25,19 +25,10 @@ pub(super) struct Source<'a> {
     /// Offset of the first byte of `text` that is not yet consumed, and its line.
     start: usize,
     line: usize,
-    /// The line in which `text` ends.
-    last_line: usize,
-    requires_utf_8: bool,
-    /// The first byte that is not UTF-8 in each line, from the last one that was consumed on.
-    invalid: VecDeque<InvalidByte>,
+    requires_valid: bool,
+    /// The first malformed sequence in each line, from the last one that was consumed on.
+    invalid: VecDeque<DecodeError>,
     pub(super) scratch: Scratch,
-}
-
-#[derive(Clone, Copy)]
-struct InvalidByte {
-    line: usize,
-    /// `None` if the stream ends within a character.
-    byte: Option<u8>,
 }
 
 impl<'a> Source<'a> {
@@ -46,42 +37,34 @@ impl<'a> Source<'a> {
             reader,
             limits,
             bytes: vec![0; CHUNK],
-            partial: 0,
-            after_cr: false,
+            decoder: Decoder::default(),
             nuls: 0,
             is_complete: false,
             text: String::new(),
             start: 0,
             line: 1,
-            last_line: 1,
-            requires_utf_8: false,
+            requires_valid: false,
             invalid: VecDeque::new(),
             scratch: Scratch::with_poller(limits.poller()),
         }
     }
 
-    /// Skips a byte-order mark, and returns at least `length` bytes without consuming them, or all if there are fewer.
+    /// Returns at least `length` bytes without consuming them, or all if there are fewer.
     pub(super) fn beginning(&mut self, length: usize) -> Result<&str, End> {
         while self.text.len() < length && self.fill(0)? {}
-        self.start = self.text.len() - self.text.trim_start_matches('\u{feff}').len();
         Ok(self.rest())
     }
 
-    /// Refuses every byte that is not UTF-8, also among those that were read ahead.
-    pub(super) fn require_utf_8(&mut self) -> Result<(), End> {
-        self.requires_utf_8 = true;
-        self.refuse_other_encoding(self.last_line)
+    /// Refuses all malformed bytes, also among those that were read ahead.
+    pub(super) fn require_valid(&mut self) -> Result<(), End> {
+        self.requires_valid = true;
+        self.refuse_other_encoding(self.decoder.line())
     }
 
-    /// Refuses a byte that is not UTF-8, from the last line that was consumed up to this one.
+    /// Refuses malformed bytes, from the last line that was consumed up to this one.
     pub(super) fn refuse_other_encoding(&self, last: usize) -> Result<(), End> {
-        let Some(&InvalidByte { line, byte }) = self.invalid.front().filter(|it| it.line <= last) else {
-            return Ok(());
-        };
-        Err(End::Unreadable(match byte {
-            Some(byte) => format!("line {line}: the text is not UTF-8: it has the byte 0x{byte:02X}; save it as UTF-8"),
-            None => format!("line {line}: the text is not UTF-8, or is cut off: it ends with a part of a character"),
-        }))
+        let first = self.invalid.front().filter(|error| error.line() <= last);
+        first.map_or(Ok(()), |error| Err(End::Unreadable(error.to_string())))
     }
 
     /// Returns the line of the next byte.
@@ -106,7 +89,7 @@ impl<'a> Source<'a> {
         };
         self.rest()[..length].clone_into(line);
         self.consume(length);
-        while self.invalid.front().is_some_and(|invalid| invalid.line < number) {
+        while self.invalid.front().is_some_and(|invalid| invalid.line() < number) {
             self.invalid.pop_front();
         }
         self.scratch.begin_event();
@@ -166,7 +149,7 @@ impl<'a> Source<'a> {
         }
         while self.text.len() <= goal && !self.is_complete {
             self.limits.advance(0).map_err(End::Stopped)?;
-            match self.reader.read(&mut self.bytes[self.partial..]) {
+            match self.reader.read(&mut self.bytes) {
                 Ok(read) => self.decode(read)?,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(End::Unreadable(error.to_string())),
@@ -175,68 +158,31 @@ impl<'a> Source<'a> {
         Ok(true)
     }
 
-    /// Appends the complete characters that the buffer has after a read of this length.
+    /// Appends the text of the bytes that a read of this length has put into the buffer.
     fn decode(&mut self, read: usize) -> Result<(), End> {
         self.is_complete = read == 0;
-        let mut buffer = std::mem::take(&mut self.bytes);
-        let length = self.partial + read;
-        let decoded = self.append_bytes(&buffer[..length])?;
-        self.partial = length - decoded;
-        buffer.copy_within(decoded..length, 0);
-        self.bytes = buffer;
-        if self.requires_utf_8 { self.refuse_other_encoding(self.last_line) } else { Ok(()) }
-    }
-
-    /// Appends all bytes but the start of a character that the next read may complete. Returns their number.
-    fn append_bytes(&mut self, bytes: &[u8]) -> Result<usize, End> {
-        let mut rest = bytes;
-        loop {
-            let error = match str::from_utf8(rest) {
-                Ok(text) => return self.append(text).map(|()| bytes.len()),
-                Err(error) => error,
-            };
-            let (valid, invalid) = rest.split_at(error.valid_up_to());
-            self.append(str::from_utf8(valid).unwrap_or_default())?;
-            if error.error_len().is_none() && !self.is_complete {
-                return Ok(bytes.len() - invalid.len());
-            }
-            if self.invalid.back().is_none_or(|last| last.line < self.last_line) {
-                self.invalid
-                    .push_back(InvalidByte { line: self.last_line, byte: error.error_len().map(|_| invalid[0]) });
-            }
-            self.append("\u{fffd}")?;
-            rest = &invalid[error.error_len().unwrap_or(invalid.len())..];
-        }
-    }
-
-    /// Appends text, with LF for CR LF and CR.
-    fn append(&mut self, decoded: &str) -> Result<(), End> {
-        if decoded.is_empty() {
-            return Ok(());
-        }
         let start = self.text.len();
-        let text = decoded.strip_prefix('\n').filter(|_| self.after_cr).unwrap_or(decoded);
-        if memchr::memchr(b'\r', text.as_bytes()).is_some() {
-            self.text.push_str(&text.replace("\r\n", "\n").replace('\r', "\n"));
-        } else {
-            self.text.push_str(text);
-        }
-        self.after_cr = decoded.ends_with('\r');
-        self.refuse_hole(start)?;
-        self.last_line += memchr::memchr_iter(b'\n', &self.text.as_bytes()[start..]).count();
-        Ok(())
+        let first_line = self.decoder.line();
+        self.decoder.push_lossy(&self.bytes[..read], self.is_complete, &mut self.text, |error| {
+            if self.invalid.back().is_none_or(|last| last.line() < error.line()) {
+                self.invalid.push_back(error);
+            }
+        });
+
+        self.refuse_hole(start, first_line)?;
+        if self.requires_valid { self.refuse_other_encoding(self.decoder.line()) } else { Ok(()) }
     }
 
-    /// Refuses a long run of NUL in the text from an offset on. It may stand in the place of lost events, so it must
-    /// not pass as a string or as a line without an event.
-    fn refuse_hole(&mut self, start: usize) -> Result<(), End> {
+    /// Refuses a long run of NUL in the text from an offset on, which is in `first_line`. It may stand in the place of
+    /// lost events, so it must not pass as a string or as a line without an event.
+    fn refuse_hole(&mut self, start: usize, first_line: usize) -> Result<(), End> {
         let bytes = &self.text.as_bytes()[start..];
         let mut run_end = 0;
         for at in memchr::memchr_iter(0, bytes) {
             self.nuls = if at == run_end { self.nuls + 1 } else { 1 };
             run_end = at + 1;
             if self.nuls == SECTOR {
-                let line = self.last_line + memchr::memchr_iter(b'\n', &bytes[..at]).count();
+                let line = first_line + memchr::memchr_iter(b'\n', &bytes[..at]).count();
                 let problem = if line == 1 { NOT_TEXT } else { HOLE };
                 return Err(End::Unreadable(format!("line {line}: {problem}")));
             }

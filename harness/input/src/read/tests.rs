@@ -23,23 +23,14 @@ fn text_is_the_same_in_whatever_form_an_editor_saves_it() {
 }
 
 #[test]
-fn another_encoding_is_refused_with_its_cause() {
-    let latin = [b"model: uhr\nStunde f".as_slice(), b"\xfcr Stunde\n"].concat();
-    let marked = format!("\u{feff}{TEXT}");
-    let mut cut = utf_16(&marked, u16::to_le_bytes);
-    cut.pop();
-    // Half of a pair that stands for one character.
-    let damaged = [b"\xff\xfe".as_slice(), &utf_16("a\nb", u16::to_le_bytes), b"\x00\xd8x\0"].concat();
+fn another_encoding_or_compression_is_refused_with_its_cause() {
     for (bytes, cause) in [
-        (latin, "it is not UTF-8 text: line 2 has the byte 0xFC; save it as UTF-8"),
-        (
-            utf_16(TEXT, u16::to_le_bytes),
-            "line 1 has a NUL character: it is binary, or UTF-16 without a byte-order mark",
-        ),
-        (b"\xff\xfe\0\0m\0\0\0".to_vec(), "it is UTF-32 text; save it as UTF-8"),
-        (b"a\nf\xc3".to_vec(), "it is cut off, or is not UTF-8 text: line 2 ends with a part of a character"),
-        (cut, "it is UTF-16 text whose last character is incomplete"),
-        (damaged, "it is invalid UTF-16 text at line 2"),
+        (b"model: uhr\nStunde f\xfcr Stunde\n".to_vec(), "line 2: the text is not UTF-8; save it as UTF-8"),
+        (utf_16(TEXT, u16::to_le_bytes), "line 1: a NUL character shows that the file is binary, UTF-32, or UTF-16"),
+        (b"a\nf\xc3".to_vec(), "line 2: the text is not UTF-8, or is cut off"),
+        (b"\x28\xb5\x2f\xfd\0".to_vec(), "it is compressed with zstd; decompress it first"),
+        (b"\xfd7zXZ\0".to_vec(), "it is compressed with xz; decompress it first"),
+        (b"BZh91AY".to_vec(), "it is compressed with bzip2; decompress it first"),
     ] {
         let refused = decode(bytes).unwrap_err();
         assert!(refused.starts_with(cause), "{refused}");

@@ -1,5 +1,5 @@
 use super::*;
-use crate::decode::CHUNK;
+use crate::source::CHUNK;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Cursor;
@@ -38,7 +38,7 @@ fn a_chunk_may_end_within_a_character_or_a_line_ending() {
 #[test]
 fn an_error_behind_the_first_chunk_has_its_line() {
     let refused = piped(["line\r\n".repeat(CHUNK).as_bytes(), b"f\xfcr"].concat()).unwrap_err().to_string();
-    assert!(refused.contains(&format!("line {} has the byte 0xFC", CHUNK + 1)), "{refused}");
+    assert!(refused.contains(&format!("line {}: the text is not UTF-8", CHUNK + 1)), "{refused}");
 }
 
 #[test]
@@ -65,14 +65,13 @@ fn gzip_that_is_cut_or_damaged_is_refused() {
 }
 
 #[test]
-fn chunks_of_bytes_are_decompressed_and_only_utf_16_is_converted() {
+fn chunks_of_bytes_are_decompressed_but_not_decoded() {
     let bytes_of = |file: Vec<u8>| {
         let chunks = crate::Chunks::new("pipe", Cursor::new(file))?.into_bytes();
         chunks.collect::<Result<Vec<_>, _>>().map(|chunks| chunks.concat())
     };
     let binary = b"caf\xe9 \0\r\n".repeat(CHUNK / 3);
     assert_eq!(bytes_of(gzip(&binary)).unwrap(), binary);
-    assert_eq!(bytes_of("\u{feff}é".encode_utf16().flat_map(u16::to_be_bytes).collect()).unwrap(), "é".as_bytes());
     assert!(bytes_of(gzip(&binary)[..20].to_vec()).unwrap_err().to_string().contains("cut off"));
 }
 
@@ -100,7 +99,7 @@ fn lines_that_are_appended_after_opening_are_not_read() {
 
 #[test]
 fn endless_input_without_lines_is_refused() {
-    for (byte, cause) in [(0, "line 1 has a NUL character"), (b'a', "line 1 is longer than the limit of 64 MiB")] {
+    for (byte, cause) in [(0, "line 1: a NUL character"), (b'a', "line 1 is longer than the limit of 64 MiB")] {
         let refused = lines_of(&Input::pipe("pipe", io::repeat(byte)).unwrap()).unwrap_err().to_string();
         assert!(refused.contains(cause), "{refused}");
     }

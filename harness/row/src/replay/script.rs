@@ -162,7 +162,7 @@ fn wrong(text: &str, what: String, label: &str, part: &str) -> Wrong {
 /// Splits a script into its header and its behaviour.
 pub(super) fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
     let (mut header, mut lines) = (Header::new(), Vec::new());
-    for line in text.lines().map(trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
         if header.len() + lines.len() == MAX_LINES {
             let what = format!("this script is longer than the limit of {MAX_LINES} lines");
             return Err(wrong(text, what, "end it before this line", line));
@@ -185,11 +185,6 @@ pub(super) fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
         }
     }
     Ok((header, lines))
-}
-
-/// Removes the spaces around a line, and the byte order mark with which some editors begin a file.
-pub(super) fn trim(line: &str) -> &str {
-    line.trim_start_matches('\u{feff}').trim()
 }
 
 /// Reads the text, and makes the model that it names, without and with the bug.

@@ -1,6 +1,6 @@
 //! A script that the explorer plays, with its comments as captions.
 
-use super::script::{Statement, split, trim};
+use super::script::{Statement, split};
 use proofmark_input::excerpt::FileError;
 use std::collections::BTreeMap;
 
@@ -9,16 +9,21 @@ pub struct Story {
     /// The title in the list of stories.
     pub title: &'static str,
     /// The text of the script.
-    pub script: &'static str,
+    pub script: String,
 }
 
 impl Story {
+    /// Returns the story of a script, as `include_str!` has read it.
+    pub fn new(title: &'static str, script: &str) -> Self {
+        Self { title, script: proofmark_text::normalize(script) }
+    }
+
     /// Returns the name of the script's model, which is empty if it names none.
     ///
     /// # Errors
     /// If a line is malformed.
-    pub fn model(&self) -> Result<&'static str, FileError> {
-        let (header, _) = split(self.script).map_err(|wrong| wrong.show(self.title, self.script))?;
+    pub fn model(&self) -> Result<&str, FileError> {
+        let (header, _) = split(&self.script).map_err(|wrong| wrong.show(self.title, &self.script))?;
         Ok(header.iter().find(|(key, _)| *key == "model").map_or("", |(_, model)| model))
     }
 
@@ -29,7 +34,7 @@ impl Story {
 
     /// Returns the other comments, each by the number of the next step. `actions` are those that the script took.
     pub fn captions(&self, actions: &[&str]) -> BTreeMap<usize, String> {
-        let (_, lines) = split(self.script).unwrap_or_default();
+        let (_, lines) = split(&self.script).unwrap_or_default();
         let mut captions = BTreeMap::new();
         let mut offset = self.header_offset();
         let mut taken = 0;
@@ -62,7 +67,7 @@ impl Story {
 
     /// Returns the offset of the first line that is neither blank nor a comment.
     fn header_offset(&self) -> usize {
-        let is_opening = |line: &&str| trim(line).is_empty() || trim(line).starts_with('#');
+        let is_opening = |line: &&str| line.trim().is_empty() || line.trim().starts_with('#');
         self.script.split_inclusive('\n').take_while(is_opening).map(str::len).sum()
     }
 }
@@ -71,7 +76,7 @@ impl Story {
 fn comments(text: &str) -> String {
     let mut paragraph = String::new();
     for line in text.lines() {
-        if let Some(comment) = trim(line).strip_prefix('#') {
+        if let Some(comment) = line.trim().strip_prefix('#') {
             append(&mut paragraph, comment.trim());
         }
     }

@@ -1,4 +1,4 @@
-//! Reads and decodes a file on a thread of its own, so that a pipe that blocks does not keep the limits from applying.
+//! Reads a file on a thread of its own, so that a pipe that blocks does not keep the limits from applying.
 
 use super::{POLL_INTERVAL, is_stdin};
 use proofmark_input::Chunks;
@@ -7,8 +7,7 @@ use std::io::{self, Cursor, ErrorKind, Read};
 use std::path::Path;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 
-/// The bytes of a file, decompressed and with UTF-8 in place of UTF-16. A read that has waited for a while fails with
-/// [`ErrorKind::Interrupted`].
+/// The decompressed bytes of a file. A read that has waited for a while fails with [`ErrorKind::Interrupted`].
 pub(super) struct Reader {
     /// `None` marks the end of the file, so that a thread that panics cannot be mistaken for it.
     chunks: Receiver<Option<Result<Vec<u8>, FileError>>>,

@@ -94,7 +94,7 @@ fn a_pin_that_an_editor_has_saved_works_or_names_the_cause() {
     assert!(fails_with(lossy().pin_file(&file), "Log diverges").contains("pinned in"));
 
     let damaged: [(Vec<u8>, &str); 4] = [
-        (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "it is not encoded in UTF-8"),
+        (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "byte-order mark; save it as UTF-8"),
         (text[..100].into(), "it is not a saved failure: EOF"),
         (text.replace("\"schema\": 1", "\"schema\": 2").into(), "it has version 2 of the format"),
         (text.replace("\"driver\"", "\"always\"").into(), "it is a counterexample of a model"),

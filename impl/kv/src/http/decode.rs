@@ -138,16 +138,18 @@ impl Scanner {
 /// Parses a message. As in etcd, an empty text is a message with default values.
 fn parse<T: DeserializeOwned + Default>(text: &[u8]) -> Result<T> {
     check_size(text.len())?;
-    match text.trim_ascii_start() {
-        [] => Ok(T::default()),
-        [0xef | 0xfe | 0xff | 0, ..] | [_, 0, ..] => {
-            Err(Error::invalid("the body has a byte order mark or is in UTF-16; send plain UTF-8"))
-        }
-        _ => match serde_json::from_slice(text) {
-            Ok(Object(message)) => Ok(message.unwrap_or_default()),
+    if text.trim_ascii_start().is_empty() {
+        return Ok(T::default());
+    }
+    match serde_json::from_slice(text) {
+        Ok(Object(message)) => Ok(message.unwrap_or_default()),
+        Err(error) => {
+            // Another encoding fails at the first bytes.
+            let is_at_start = error.is_syntax() && error.line() == 1 && error.column() <= 2;
+            let advice = if is_at_start { "; send JSON in UTF-8, without a byte order mark" } else { "" };
             // The message may quote a name or a value of any length.
-            Err(error) => Err(Error::invalid(format!("{:.500}", error.to_string()))),
-        },
+            Err(Error::invalid(format!("{:.500}{advice}", error.to_string())))
+        }
     }
 }
 
@@ -413,7 +415,7 @@ mod tests {
             format!("{whole:?}")
         };
         assert!(error(b"\xef\xbb\xbf{}".to_vec()).contains("byte order mark"));
-        assert!(error(b"{\0}\0".to_vec()).contains("UTF-16"));
+        assert!(error(b"{\0}\0".to_vec()).contains("send JSON in UTF-8"));
         assert!(error(vec![b'{'; MESSAGE_BYTES + 1]).contains("request is too large"));
         assert!(error(r#"{"success": [{"request_txn": "#.repeat(1_000).into()).contains("recursion limit"));
     }

@@ -28,7 +28,7 @@ fn only_the_lines_of_a_log_without_an_event_may_have_any_bytes() {
     for size in [1, 7, usize::MAX] {
         assert_eq!(read(Pieces { rest: &[&log, b"WARN \xc3".as_slice()].concat(), size }), Ok((600, None)));
         for event in [b"0 :invoke :write \"\xe9\"\n".as_slice(), b"caf\xe9 0 :invoke :write 1\nWARN \xff\n"] {
-            let start = "line 1802: the text is not UTF-8: it has the byte 0xE9";
+            let start = "line 1802: the text is not UTF-8; save it as UTF-8";
             assert_refused(Pieces { rest: &[&log, event].concat(), size }, start);
         }
     }
@@ -68,14 +68,27 @@ fn a_hole_that_a_crash_has_left_is_refused() {
 }
 
 #[test]
-fn utf_16_without_a_byte_order_mark_is_diagnosed() {
-    let start = "line 1: a NUL character shows that the file is binary, or UTF-16 without a byte-order mark";
+fn utf_16_is_read_only_with_a_byte_order_mark() {
     for text in [EDN, JSON, LOG, CSV, &format!("試験の結果\n{CSV}")] {
         for unit in [u16::to_le_bytes, u16::to_be_bytes] {
-            assert_refused(&text.encode_utf16().flat_map(unit).collect::<Vec<_>>()[..], start);
+            let marked: Vec<_> = format!("\u{feff}{text}").encode_utf16().flat_map(unit).collect();
+            assert_eq!(read(Pieces { rest: &marked, size: 3 }).unwrap(), read(text.as_bytes()).unwrap());
+
+            let error = read(&marked[2..]).unwrap_err();
+            let causes = ["UTF-16 without a byte-order mark", "the text is not UTF-8"];
+            assert!(causes.iter().any(|cause| error.contains(cause)) && error.ends_with("as UTF-8"), "{error}");
         }
     }
-    assert_refused(io::repeat(0), start);
+    assert_refused(io::repeat(0), "line 1: a NUL character shows that the file is binary");
+}
+
+#[test]
+fn half_of_a_surrogate_pair_is_no_value() {
+    for (before, after) in [("\n{:type :invoke :value \"", "\"}"), ("\n0 :invoke :write \"", "\"\n")] {
+        let units = [0xfeff].into_iter().chain(before.encode_utf16()).chain([0xd800]).chain(after.encode_utf16());
+        let bytes: Vec<_> = units.flat_map(u16::to_le_bytes).collect();
+        assert_refused(&bytes[..], "line 2: the text is not UTF-16LE");
+    }
 }
 
 #[test]
