@@ -12,7 +12,7 @@ use tempfile::TempDir;
 #[derive(Args, Clone, Copy)]
 pub struct Runs {
     /// Number of runs of each case
-    #[arg(long, alias = "rounds", value_name = "N", default_value = "3")]
+    #[arg(long, value_name = "N", default_value = "3")]
     runs: NonZeroUsize,
 }
 
@@ -39,7 +39,7 @@ pub struct Parts {
 pub struct Scratch {
     // The system's temporary directory is no default, because it may be in memory.
     /// Directory on the disk to measure
-    #[arg(long, alias = "dir", value_name = "DIR", default_value = ".")]
+    #[arg(long, value_name = "DIR", default_value = ".")]
     pub directory: PathBuf,
 }
 
