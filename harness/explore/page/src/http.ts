@@ -81,7 +81,7 @@ export function httpServer(token: string | null): Server {
     counterexample: (id) => ask(`counterexamples/${encodeURIComponent(id)}`),
     file: (asked, format) => ask(`files?format=${format}`, { body: asked }),
     recordedFile: () => null,
-    readCounterexample: async (text) => readJson(await (await respond(token, "counterexamples", { text })).text()),
+    readCounterexample: async (file) => readJson(await (await respond(token, "counterexamples", { file })).text()),
     compare: (model, asked) => within(model, "compare", { body: asked }),
     run: (asked, signal) => ask("runs", { body: asked, signal }),
     export: async (model, format, asked) =>
@@ -110,13 +110,13 @@ export function takeToken(): string | null {
 async function respond(
   token: string | null,
   path: string,
-  { body, text, signal }: { body?: unknown; text?: string; signal?: AbortSignal },
+  { body, file, signal }: { body?: unknown; file?: Blob; signal?: AbortSignal },
 ): Promise<Response> {
   const headers: Record<string, string> = {};
   if (token !== null) headers["authorization"] = `Bearer ${token}`;
   if (body !== undefined) headers["content-type"] = "application/json";
-  if (text !== undefined) headers["content-type"] = "text/plain; charset=utf-8";
-  const sent = body !== undefined ? writeJson(body) : text;
+  if (file !== undefined) headers["content-type"] = "application/octet-stream";
+  const sent = body !== undefined ? writeJson(body) : file;
   let response: Response;
   try {
     response = await fetch(`${base}/${path}`, {

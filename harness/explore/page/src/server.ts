@@ -92,8 +92,8 @@ export interface Server {
   file(asked: AskedRun, format: "itf" | "json"): Promise<FailureFile>;
   /** Returns the file that an exported page holds, if this is the path of its failure. */
   recordedFile(path: Path): FailureFile | null;
-  /** Of the text of a file. */
-  readCounterexample(text: string): Promise<Counterexample>;
+  /** Returns the counterexample in a file, which the server decodes. */
+  readCounterexample(file: Blob): Promise<Counterexample>;
 
   compare(model: string, asked: AskedCompare): Promise<Compared>;
   run(asked: AskedRun, signal?: AbortSignal): Promise<Run>;

@@ -57,6 +57,18 @@ test("a trace may be compressed", async ({ page }) => {
   await expect(page.getByText(/skipped 1 line/).first()).toBeVisible();
 });
 
+test("a trace may be UTF-16, but malformed bytes are refused", async ({ page }) => {
+  await open(page);
+  await tab(page, "code");
+  const text = '{"trace":3,"model":"two-phase-commit"}\n{"node":"bänk","action":"RMPrepare"}\n';
+  const send = (buffer: Buffer) =>
+    page.locator("input[type=file]").setInputFiles({ name: "trace.jsonl", mimeType: "text/plain", buffer });
+  await send(Buffer.from(text, "latin1"));
+  await expect(page.getByRole("alert")).toContainText("line 2: the text is not UTF-8");
+  await send(Buffer.from(`\ufeff${text}`, "utf16le"));
+  await expect(page.getByText(/the model explains all 1 events/)).toBeVisible();
+});
+
 test("the histories of a case of threads are shown one after the other", async ({ page }) => {
   test.slow();
   await open(page, "model=lock-table&bound=ci&tab=code");

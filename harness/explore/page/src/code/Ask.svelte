@@ -3,7 +3,7 @@
   import type { AskedRun, Kept, SystemRow, Whole } from "../api";
   import { readJson } from "../json";
   import type { Server } from "../server";
-  import { traceText } from "./upload";
+  import { dataUrl } from "./upload";
 
   interface Props {
     server: Server;
@@ -80,7 +80,7 @@
   async function pick(event: Event & { currentTarget: HTMLInputElement }) {
     const input = event.currentTarget;
     const file = input.files?.[0];
-    if (file !== undefined) onask({ kind: "trace", text: await traceText(file) });
+    if (file !== undefined) onask({ kind: "trace", text: await dataUrl(file) });
     // So that the same file can be picked again after it was written anew.
     input.value = "";
   }

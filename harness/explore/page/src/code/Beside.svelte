@@ -10,7 +10,7 @@
   import Ask from "./Ask.svelte";
   import Event from "./Event.svelte";
   import { asSteps, explanations, shownEvents } from "./fields";
-  import { traceText } from "./upload";
+  import { dataUrl } from "./upload";
 
   interface Props {
     /** Whom to ask for runs. An exported page has no server, and shows `recorded` only. */
@@ -141,7 +141,7 @@
     event.preventDefault();
     dragged = false;
     const file = event.dataTransfer?.files[0];
-    if (file !== undefined) await show({ kind: "trace", text: await traceText(file) });
+    if (file !== undefined) await show({ kind: "trace", text: await dataUrl(file) });
   }
 </script>
 

@@ -1,6 +1,7 @@
 <!-- Counterexamples: stored ones by their ID, and files. -->
 <script lang="ts">
   import type { AskedRun, Kept, Run } from "../api";
+  import { dataUrl } from "../code/upload";
   import { useSession } from "../session.svelte";
   import { wordsOf } from "../server";
   import { useUi } from "../ui.svelte";
@@ -34,9 +35,9 @@
   async function read(files: FileList | null | undefined) {
     const file = files?.[0];
     if (!file) return;
-    const ask = async () => session.server.readCounterexample(await file.text());
+    const ask = () => session.server.readCounterexample(file);
     if (await session.openCounterexample(ask, null)) ui.show(null);
-    else await showUnchecked({ kind: "trace", text: await file.text() });
+    else await showUnchecked({ kind: "trace", text: await dataUrl(file) });
   }
 
   /** Shows the recorded steps of a file that did not open, or else the reason why it did not. */
