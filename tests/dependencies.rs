@@ -83,7 +83,7 @@ const RULE: &[Row] = &[
     },
     Row { name: "proofmark-monitors", ours: &[], stateright: false },
     Row { name: "proofmark-disk", ours: &[], stateright: false },
-    Row { name: "proofmark-child", ours: &[], stateright: false },
+    Row { name: "proofmark-child", ours: &["proofmark-text"], stateright: false },
     Row { name: "proofmark-linearizability", ours: &["proofmark-shrink"], stateright: false },
     Row { name: "proofmark-network", ours: &["proofmark-check"], stateright: false },
     // Programs of users depend on it alone.

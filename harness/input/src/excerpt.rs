@@ -1,7 +1,7 @@
 //! Errors in input files, each shown with the line that is wrong.
 
-use crate::DEEPEST;
 use crate::names::InputError;
+use crate::read::DEEPEST;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use std::fmt;
 use std::ops::Range;

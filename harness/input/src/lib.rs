@@ -15,5 +15,5 @@ mod stream;
 pub mod units;
 
 pub use chunks::Chunks;
-pub use read::{DEEPEST, Kind, LARGEST, decode, read, too_large};
+pub use read::{Kind, LARGEST, decode, read, too_large};
 pub use stream::{Input, Lines};

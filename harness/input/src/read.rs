@@ -13,7 +13,7 @@
 //! | a pipe or a device | up to the limit |
 //! | more than [`LARGEST`] bytes | refused, unread if the size is known; [`Input`](crate::Input) reads more |
 //! | JSON whose values would not fit into memory | refused before it is parsed |
-//! | JSON that is nested more than [`DEEPEST`] levels deep | refused by the parser |
+//! | JSON that is nested more than 127 levels deep | refused by the parser |
 
 use crate::excerpt::FileError;
 use crate::source::Source;
@@ -28,7 +28,7 @@ use std::path::Path;
 pub const LARGEST: u64 = 64 << 20;
 
 /// Largest nesting depth of arrays and objects in JSON: the limit of `serde_json`, which protects the stack.
-pub const DEEPEST: usize = 127;
+pub(crate) const DEEPEST: usize = 127;
 
 /// The format of a text, determined by its first line or its top-level fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

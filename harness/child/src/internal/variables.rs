@@ -10,6 +10,7 @@ use super::process::given_arguments;
 use super::repeat::test_name;
 use super::reservation;
 use super::terminal::plain;
+use proofmark_text::parse_positive_duration;
 use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -47,7 +48,8 @@ impl Variables {
         }
         if let Some(text) = text("PROOFMARK_TIME_LIMIT") {
             let wrong = || format!("PROOFMARK_TIME_LIMIT is `{text}`; {TIME_ADVICE}");
-            variables.time_limit = Some(parse_time(&text).ok_or_else(wrong)?);
+            let time = parse_positive_duration(&text).ok().filter(|time| *time <= MAX_TIME);
+            variables.time_limit = Some(time.ok_or_else(wrong)?);
         }
         variables.pin_file = variable("PROOFMARK_PIN").map(|name| locate(Path::new(&name), variable("PWD")));
         Ok(variables)
@@ -98,26 +100,6 @@ fn locate(file: &Path, shell_directory: Option<OsString>) -> PathBuf {
     let in_shell = shell_directory.map(|directory| Path::new(&directory).join(file)).filter(|file| file.exists());
     let file = in_shell.unwrap_or_else(|| file.to_owned());
     std::path::absolute(&file).unwrap_or(file)
-}
-
-/// Parses a positive time such as `90s` or `1h30m`. A library for that would add a crate to every user's build.
-fn parse_time(mut text: &str) -> Option<Duration> {
-    let mut total = Duration::ZERO;
-    while !text.is_empty() {
-        let (number, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-        let (unit, rest) = rest.split_at(rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len()));
-        let seconds = match unit.trim() {
-            "ms" => 0.001,
-            "s" => 1.0,
-            "m" | "min" => 60.0,
-            "h" => 3_600.0,
-            "d" => 86_400.0,
-            _ => return None,
-        };
-        total = total.checked_add(Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok()?)?;
-        text = rest;
-    }
-    Some(total).filter(|total| !total.is_zero() && *total <= MAX_TIME)
 }
 
 const TIME_ADVICE: &str = "set it to a time above 0 and up to a year, with its unit, such as 90s, 5m or 1h30m";

@@ -160,8 +160,7 @@ impl<'a> Item<'a> {
     /// Returns a time of at least `least`, and at most a day.
     pub(super) fn time(&self, names: &Names, least: Duration) -> Result<Duration, Wrong> {
         let parsed = parse_duration(&self.text(names)?);
-        let time =
-            parsed.map_err(|error| self.wrong(format!("`{}` is not a duration", self.key), error.to_string()))?;
+        let time = parsed.map_err(|error| self.wrong(format!("`{}` is not a duration", self.key), error))?;
         let outside = || self.wrong(format!("`{}` must lie between {least:?} and a day", self.key), "");
         Some(time).filter(|time| (least..=Duration::from_hours(24)).contains(time)).ok_or_else(outside)
     }
