@@ -107,12 +107,8 @@ pub fn report_for(test: Option<String>) {
 }
 
 /// Returns a text as one word of a shell's command.
-pub fn quote(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-./:,+@".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
+fn quote(text: &str) -> String {
+    shlex::Quoter::new().allow_nul(true).quote(text).expect("shlex refuses only NUL").into_owned()
 }
 
 /// Returns the options of Cargo that select this test executable, which is `PROFILE/deps/TARGET-HASH`.
