@@ -77,8 +77,7 @@ fn every_property_has_the_line_that_states_it() {
             let above = place.line.map_or(&[][..], |at| &lines[(at - 1).saturating_sub(1)..at - 1]);
             // A claim of each of several owners or keys has its names in a list.
             let in_list = line.trim().starts_with(['"', '[']) && line.contains(&format!("{:?}", claim.name));
-            let calls =
-                ["Property::", "Temporal::", "leads_to(", "always_can(", "property!(", "of_step(", "let name ="];
+            let calls = ["Property::", "Temporal::", "leads_to(", "always_can(", "of_step(", "let name ="];
             let has_call = |line: &str| calls.iter().any(|word| line.contains(word));
             let is_argument = above.iter().any(|line| has_call(line) && line.ends_with(['(', '=']));
             let states = in_list || has_call(line) || is_argument;

@@ -5,7 +5,7 @@ use proofmark_models::failure_detector::FailureDetector;
 use proofmark_models::locks::lease::LeaseLock;
 use proofmark_models::locks::naive::NaiveLock;
 use proofmark_models::locks::service::LockService;
-use proofmark_models::locks::table::{FairTable, LockTable};
+use proofmark_models::locks::table::LockTable;
 use proofmark_models::multi_paxos::MultiPaxos;
 use proofmark_models::paxos::Paxos;
 use proofmark_models::paxos_commit::PaxosCommit;
@@ -78,7 +78,6 @@ fn algorithms_have_the_recorded_counts() {
     holds_up_to::<MultiPaxos>(100_000);
     holds::<NaiveLock>();
     holds::<LockTable>();
-    holds::<FairTable>();
     holds_up_to::<LeaseLock>(30_000);
     holds_up_to::<LockService>(30_000);
     holds_up_to::<Sharding>(30_000);

@@ -268,6 +268,30 @@ impl Catalogued for LockTable {
             .killed_by("a victim was wounded")
             .at("wound-wait")
             .lesson("under wound-wait, only a wounded waiter has to leave"),
+        Mutant::new("unbounded-overtaking", Bug::OvertakesWithoutBound)
+            .killed_by(WAITER_ENDS[0])
+            .at("eventual")
+            .lesson("without a limit, running owners take the key before every retry of a waiter"),
+        Mutant::new("overtakes-due-waiter", Bug::OvertakesWithoutBound)
+            .killed_by("no one barges past the queue")
+            .at("eventual")
+            .lesson("a request queues behind a waiter whose time is up, even if the key is free"),
+        Mutant::new("overtakes-upgrader", Bug::OvertakesUpgrader)
+            .killed_by("upgrade is atomic")
+            .at("eventual-four")
+            .lesson("no new holder joins while an upgrade waits"),
+        Mutant::new("wait-die-overtakes-at-any-age", Bug::OvertakesAtAnyAge)
+            .killed_by("no cycle of waits")
+            .at("eventual-wait-die")
+            .lesson("an overtaken waiter waits for the new holder, so that one must be younger"),
+        Mutant::new("wound-wait-overtakes-at-any-age", Bug::OvertakesAtAnyAge)
+            .killed_by(DEADLOCK_HAS_WOUNDED)
+            .at("eventual-wound-wait")
+            .lesson("an overtaken waiter has not wounded the new holder, so that one must be older"),
+        Mutant::new("leave-keeps-wakeup", Bug::LeaveKeepsWakeup)
+            .killed_by("the head of the queue is incompatible")
+            .at("eventual")
+            .lesson("a woken waiter that gives up must wake the next"),
     ];
 
     fn constants() -> Vec<Constant> {
@@ -288,6 +312,11 @@ impl Catalogued for LockTable {
                 name: "generations",
                 domain: Domain::Integer(0, 14),
                 about: "how many generations a key may have; 0 leaves sequencers out and lets behaviours be endless",
+            },
+            Constant {
+                name: "fairness",
+                domain: Domain::Choice(&["strict", "eventual"]),
+                about: "whether a request may overtake waiters until their time is up",
             },
         ]
     }
@@ -312,11 +341,12 @@ impl Catalogued for LockTable {
         };
         let generations = u8::try_from(constants.number("generations")).unwrap_or(u8::MAX);
         let (owners, keys) = (constants.number("owners"), constants.number("keys"));
-        Ok(Self { owners, keys, policy, modes, generations, bug })
+        let eventual = constants.choice("fairness") == "eventual";
+        Ok(Self { owners, keys, policy, modes, generations, eventual, bug })
     }
 }
 
-const DEFAULTS: &str = "owners=3 keys=2 policy=detect modes=S-X generations=0";
+const DEFAULTS: &str = "owners=3 keys=2 policy=detect modes=S-X generations=0 fairness=strict";
 
 const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
@@ -381,4 +411,30 @@ const BOUNDS: &[BoundRow] = &[
         .skip(LIVENESS)
         .counts(Counts { generated: 8_616_814, distinct: 1_090_833, depth: 21 })
         .about("sequencers in all modes"),
+    BoundRow::new("eventual")
+        .set("fairness=eventual")
+        .counts(Counts { generated: 1_178_414, distinct: 68_801, depth: 15 })
+        .about("bounded overtaking"),
+    BoundRow::new("eventual-modes")
+        .set("fairness=eventual keys=1 modes=all")
+        .counts(Counts { generated: 397_978, distinct: 28_468, depth: 11 })
+        .about("overtaking in all modes"),
+    BoundRow::new("eventual-four")
+        .set("fairness=eventual owners=4 keys=1")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 160_709, distinct: 9_101, depth: 11 })
+        .about("a queue behind an upgrader"),
+    BoundRow::new("eventual-wait-die")
+        .set("fairness=eventual policy=wait-die")
+        .counts(Counts { generated: 94_230, distinct: 5_239, depth: 12 })
+        .about("under wait-die, younger owners overtake"),
+    BoundRow::new("eventual-wound-wait")
+        .set("fairness=eventual policy=wound-wait")
+        .counts(Counts { generated: 1_611_794, distinct: 91_293, depth: 16 })
+        .about("under wound-wait, older owners overtake"),
+    BoundRow::new("eventual-generations")
+        .set("fairness=eventual keys=1 modes=S-U-X generations=5")
+        .skip(LIVENESS)
+        .counts(Counts { generated: 1_119_877, distinct: 85_039, depth: 20 })
+        .about("sequencers"),
 ];

@@ -14,14 +14,11 @@
 //! - Refused requests and tries, since they change nothing.
 //! - Time. A waiter may time out at any moment.
 //!
-//! [`LockTable`] has the rules, and is the model of strict order. [`FairTable`] adds the choice of eventual fairness
-//! and its two actions; it is the model that [`row`] registers. Use it for liveness: the actions of [`LockTable`] do
-//! not say whether a releasing owner is blocked, so its fairness has to assume that blocked owners release too.
-//!
 //! It refines [`mutual_exclusion`](proofmark_model_problems::mutual_exclusion), key by key.
 
 #![forbid(unsafe_code)]
 
+mod action;
 mod actions;
 mod catalogue;
 mod fair;
@@ -37,8 +34,8 @@ mod symmetry;
 mod waiters;
 mod waits;
 
+pub use action::Action;
 pub use catalogue::Bug;
-pub use fair::{FairTable, Step};
 pub use mode::Mode;
 pub use waiters::{Grant, Waiters};
 
@@ -59,6 +56,8 @@ pub struct LockTable {
     pub modes: &'static [Mode],
     /// Maximum number of generations of each key, at most [`MOST_GENERATIONS`]; 0 omits sequencers.
     pub generations: u8,
+    /// Whether fairness is eventual, so that a request may overtake waiters. If not, the order is strict.
+    pub eventual: bool,
     /// The bug.
     pub bug: Option<Bug>,
 }
@@ -120,31 +119,6 @@ pub const fn of_generation(key: usize, generation: u8) -> usize {
     key * 16 + generation as usize
 }
 
-/// The actions. If an action has both an owner and a key as arguments, the owner is the first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// Rule 1: an owner asks for a key.
-    Request(usize, usize, Mode),
-    /// Rule 2: an owner asks for a key that it need not wait for.
-    Try(usize, usize, Mode),
-    /// Rule 3: a holder asks for a stronger mode.
-    Upgrade(usize, usize, Mode),
-    /// Rule 4: a holder changes to a weaker mode.
-    Downgrade(usize, usize, Mode),
-    /// Rule 5: a holding ends.
-    Release(usize, usize),
-    /// Rule 6: a grant arrives.
-    Learn(usize),
-    /// Rule 7: an owner cancels its request.
-    Cancel(usize),
-    /// Rule 7: a waiter times out.
-    TimeOut(usize),
-    /// Rule 8: the youngest on a cycle leaves.
-    Victim(usize),
-    /// Wound-wait: a wounded waiter leaves.
-    Die(usize),
-}
-
 guards! {
     LockTable, Never:
     /// The requesting owner knows of no pending request.
@@ -183,16 +157,18 @@ impl LockTable {
     #[inline]
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
         let after = match action {
-            Action::Request(o, k, mode) => self.request(s, o, k, mode),
+            Action::Request(o, k, mode) => self.request(s, o, k, mode).map(|after| self.join(after, o, k)),
             Action::Try(o, k, mode) => self.try_lock(s, o, k, mode),
             Action::Upgrade(o, k, mode) => self.upgrade(s, o, k, mode),
             Action::Downgrade(o, k, mode) => self.downgrade(s, o, k, mode),
-            Action::Release(o, k) => self.release(s, o, k),
+            Action::Release(o, k) | Action::BlockedRelease(o, k) => self.release(s, o, k),
             Action::Learn(o) => self.learn(s, o),
             Action::Cancel(o) => Ok(self.cancel(s, o)),
             Action::TimeOut(o) => self.time_out(s, o),
             Action::Victim(o) => self.victim(s, o),
             Action::Die(o) => self.die(s, o),
+            Action::Retry(o) => return Ok(self.retry(s, o)),
+            Action::Expire(o) => return Ok(Self::expire(s, o)),
         }?;
         Ok(self.heal(&after))
     }
@@ -225,31 +201,6 @@ impl State {
 }
 
 impl LockTable {
-    /// Passes each candidate for an action to `add`.
-    fn list_actions(&self, s: &State, mut add: impl FnMut(Action)) {
-        for k in 0..self.keys {
-            let (once, twice) = (self.has_room(s, k, 1), self.has_room(s, k, 2));
-            for o in 0..self.owners {
-                add(Action::Release(o, k));
-                if once {
-                    let asks = [Action::Request, Action::Try, Action::Downgrade];
-                    asks.iter().flat_map(|ask| self.modes.iter().map(move |&mode| ask(o, k, mode))).for_each(&mut add);
-                }
-                if twice {
-                    self.modes.iter().map(|&mode| Action::Upgrade(o, k, mode)).for_each(&mut add);
-                }
-            }
-        }
-        for o in 0..self.owners {
-            [Action::Learn(o), Action::Cancel(o), Action::TimeOut(o)].into_iter().for_each(&mut add);
-            match self.policy {
-                Policy::Detect => add(Action::Victim(o)),
-                Policy::WaitDie => {}
-                Policy::WoundWait => add(Action::Die(o)),
-            }
-        }
-    }
-
     /// Returns whether the key has this many generations left, besides those that pending requests may need. A grant
     /// needs at most one, and an upgrade a second, since it may be cancelled. So the limit on generations restricts
     /// only new requests, and never the table's response to an earlier one.
@@ -270,7 +221,32 @@ impl Model for LockTable {
     }
 
     fn actions(&self, s: &State, actions: &mut Vec<Action>) {
-        self.list_actions(s, |action| actions.push(action));
+        for k in 0..self.keys {
+            let (once, twice) = (self.has_room(s, k, 1), self.has_room(s, k, 2));
+            for o in 0..self.owners {
+                actions.push(if s.asking.contains(o) { Action::BlockedRelease(o, k) } else { Action::Release(o, k) });
+                if once {
+                    let asks = [Action::Request, Action::Try, Action::Downgrade];
+                    for ask in asks {
+                        actions.extend(self.modes.iter().map(|&mode| ask(o, k, mode)));
+                    }
+                }
+                if twice {
+                    actions.extend(self.modes.iter().map(|&mode| Action::Upgrade(o, k, mode)));
+                }
+            }
+        }
+        for o in 0..self.owners {
+            actions.extend([Action::Learn(o), Action::Cancel(o), Action::TimeOut(o)]);
+            match self.policy {
+                Policy::Detect => actions.push(Action::Victim(o)),
+                Policy::WaitDie => {}
+                Policy::WoundWait => actions.push(Action::Die(o)),
+            }
+        }
+        if self.eventual {
+            actions.extend((0..self.owners).flat_map(|o| [Action::Retry(o), Action::Expire(o)]));
+        }
     }
 
     #[inline]
@@ -285,5 +261,5 @@ impl Model for LockTable {
 
 /// Returns the model as a row of a registry.
 pub fn row() -> ModelEntry {
-    ModelEntry::of::<FairTable>()
+    ModelEntry::of::<LockTable>()
 }

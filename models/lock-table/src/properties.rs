@@ -1,10 +1,11 @@
 //! Properties of the lock table, and descriptions of its steps and states.
 
-use super::fair::{FairTable, woken_in_vain};
+use super::action::{KINDS, STRICT_KINDS};
+use super::fair::woken_in_vain;
 use super::refinement::ExcludesMutually;
 use super::{
-    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Step, Waiters, of_mode, picture,
-    place, scene,
+    Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Waiters, of_mode, picture, place,
+    scene,
 };
 use proofmark_model_parts::{drawn, guarded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
@@ -20,83 +21,54 @@ pub(super) const DEADLOCK_HAS_WOUNDED: &str = "every deadlock has a wounded wait
 pub(super) const IDLE_OWNER_NOT_WOUNDED: &str = "an owner without locks or requests is not wounded";
 pub(super) const STAYS_WOUNDED: &str = "an owner stays wounded until it has released its locks";
 
-/// A model with the rules of the lock table. The properties are stated once for both such models.
-pub(super) trait Table: Describe<State = State, Action: Copy + Into<Step>> {
-    fn rules(&self) -> &LockTable;
-
-    fn is_eventual(&self) -> bool;
-}
-
-impl Table for LockTable {
-    fn rules(&self) -> &LockTable {
-        self
-    }
-
-    fn is_eventual(&self) -> bool {
-        false
-    }
-}
-
-/// States a property of the rules for the model `M`. A function cannot do this, since conditions capture nothing.
-macro_rules! property {
-    ($kind:ident, $name:expr, $holds:expr) => {
-        Property::$kind($name, |m: &M, s| {
-            let holds: fn(&LockTable, &State) -> bool = $holds;
-            holds(m.rules(), s)
-        })
-    };
-}
-
-pub(super) fn of_states<M: Table>(m: &LockTable) -> Vec<Property<M>> {
-    let mut properties: Vec<Property<M>> = vec![
-        property!(always, "compatible modes only", compatible_modes),
-        property!(always, "the head of the queue is incompatible", head_incompatible),
-        property!(always, "upgraders come first", upgraders_first),
-        property!(always, "a grant is never lost", grant_kept),
-        property!(always, NOTIFIED_OWNER_HOLDS, known_is_held),
-        property!(always, "no lost wakeup", no_lost_wakeup),
+pub(super) fn of_states(m: &LockTable) -> Vec<Property<LockTable>> {
+    let mut properties: Vec<Property<LockTable>> = vec![
+        Property::always("compatible modes only", compatible_modes),
+        Property::always("the head of the queue is incompatible", head_incompatible),
+        Property::always("upgraders come first", upgraders_first),
+        Property::always("a grant is never lost", grant_kept),
+        Property::always(NOTIFIED_OWNER_HOLDS, known_is_held),
+        Property::always("no lost wakeup", no_lost_wakeup),
     ];
     properties.push(match m.policy {
-        Policy::Detect => property!(always, DEADLOCK_HAS_VICTIM, cycle_has_victim),
-        Policy::WaitDie => property!(always, "no cycle of waits", |m, s| !m.has_cycle(s)),
-        Policy::WoundWait => property!(always, DEADLOCK_HAS_WOUNDED, cycle_has_wounded),
+        Policy::Detect => Property::always(DEADLOCK_HAS_VICTIM, cycle_has_victim),
+        Policy::WaitDie => Property::always("no cycle of waits", |m, s| !m.has_cycle(s)),
+        Policy::WoundWait => Property::always(DEADLOCK_HAS_WOUNDED, cycle_has_wounded),
     });
     if m.policy == Policy::WoundWait {
-        properties.push(property!(always, IDLE_OWNER_NOT_WOUNDED, through_is_healed));
+        properties.push(Property::always(IDLE_OWNER_NOT_WOUNDED, through_is_healed));
     }
-    properties.push(property!(sometimes, "can hold", |m, s| m.every_holding(s).next().is_some()));
+    properties.push(Property::sometimes("can hold", |m, s| m.every_holding(s).next().is_some()));
     properties.extend(m.what_can_be());
+    if m.eventual && m.modes.contains(&Mode::Exclusive) {
+        properties.push(Property::sometimes("can take the key from a woken waiter", woken_in_vain));
+    }
     properties
-}
-
-/// Returns the property that only eventual fairness has. Reports look for all properties in this file.
-pub(super) fn of_overtaking() -> Property<FairTable> {
-    Property::sometimes("can take the key from a woken waiter", woken_in_vain)
 }
 
 impl LockTable {
     /// Returns the `can` properties that the constants allow.
-    fn what_can_be<M: Table>(&self) -> Vec<Property<M>> {
+    fn what_can_be(&self) -> Vec<Property<LockTable>> {
         let has = |mode| self.modes.contains(&mode);
         let (many, shared) = (self.owners > 1, has(Mode::Shared));
         let group_meets_writer = self.owners > 2 && self.has_readers_and_writers();
-        let candidates: [(bool, Property<M>); 8] = [
-            (many, property!(sometimes, "can be granted after a wait", |m, s| m.is_granted(s, false))),
-            (many && shared, property!(sometimes, "can share", |m, s| m.shares(s, |_, _| true))),
-            (many && shared, property!(sometimes, "can be granted an upgrade", |m, s| m.is_granted(s, true))),
-            (group_meets_writer, property!(sometimes, "a writer can wait for several readers", group_blocks)),
+        let candidates: [(bool, Property<LockTable>); 8] = [
+            (many, Property::sometimes("can be granted after a wait", |m, s| m.is_granted(s, false))),
+            (many && shared, Property::sometimes("can share", |m, s| m.shares(s, |_, _| true))),
+            (many && shared, Property::sometimes("can be granted an upgrade", |m, s| m.is_granted(s, true))),
+            (group_meets_writer, Property::sometimes("a writer can wait for several readers", group_blocks)),
             (
                 group_meets_writer,
-                property!(sometimes, "a writer can be granted while a reader waits", writer_served_next),
+                Property::sometimes("a writer can be granted while a reader waits", writer_served_next),
             ),
-            (self.can_deadlock(), property!(sometimes, "can wait in a cycle", Self::has_cycle)),
+            (self.can_deadlock(), Property::sometimes("can wait in a cycle", Self::has_cycle)),
             (
                 many && has(Mode::IntentionExclusive),
-                property!(sometimes, "several owners can hold intention-exclusive locks", intend),
+                Property::sometimes("several owners can hold intention-exclusive locks", intend),
             ),
             (
                 many && shared && has(Mode::Update) && self.generations > 2,
-                property!(sometimes, "can join with a new generation", joined_by_new_generation),
+                Property::sometimes("can join with a new generation", joined_by_new_generation),
             ),
         ];
         candidates.into_iter().filter(|(possible, _)| *possible).map(|(_, property)| property).collect()
@@ -232,7 +204,7 @@ fn joined_by_new_generation(m: &LockTable, s: &State) -> bool {
 }
 
 /// A holding that begins has a greater sequencer than every earlier one that it conflicts with.
-fn sequencers_grow(m: &LockTable, before: &State, _: Option<Action>, after: &State) -> bool {
+fn sequencers_grow(m: &LockTable, before: &State, _: Action, after: &State) -> bool {
     m.every_holding(after).all(|(o, k, mode)| {
         let at = place(o, k);
         let lasts = before.mode(o, k) == Some(mode) && before.sequencer.get(at) == after.sequencer.get(at);
@@ -243,33 +215,33 @@ fn sequencers_grow(m: &LockTable, before: &State, _: Option<Action>, after: &Sta
 }
 
 /// A holding ends only when its owner releases it, or cancels the request while the grant is on its way.
-fn only_the_owner(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+fn only_the_owner(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
     let ended = |&(o, k, _): &(usize, usize, Mode)| after.mode(o, k).is_none();
     m.every_holding(before).filter(ended).all(|(o, k, _)| match action {
-        Some(Action::Release(owner, key)) => (owner, key) == (o, k),
-        Some(Action::Cancel(owner)) => owner == o && before.grant.get(o) == Some(Grant { key: k, before: None }),
+        Action::Release(owner, key) => (owner, key) == (o, k),
+        Action::Cancel(owner) => owner == o && before.grant.get(o) == Some(Grant { key: k, before: None }),
         _ => false,
     })
 }
 
 /// A holding changes its mode only when its owner converts it, is granted an upgrade, or cancels one.
-fn conversion_alone(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+fn conversion_alone(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
     let unlike = |o, k| {
         after.mode(o, k).is_some_and(|mode| Some(mode) != before.mode(o, k))
             || before.sequencer.get(place(o, k)) != after.sequencer.get(place(o, k))
     };
     let changed = |&(o, k, _): &(usize, usize, Mode)| after.mode(o, k).is_some() && unlike(o, k);
     m.every_holding(before).filter(changed).all(|(o, k, _)| match action {
-        Some(Action::Upgrade(owner, key, _) | Action::Downgrade(owner, key, _)) if (owner, key) == (o, k) => true,
-        Some(Action::Cancel(owner)) if owner == o => true,
+        Action::Upgrade(owner, key, _) | Action::Downgrade(owner, key, _) if (owner, key) == (o, k) => true,
+        Action::Cancel(owner) if owner == o => true,
         _ => before.waiters[k].place_of(o).is_some() && after.waiters[k].place_of(o).is_none(),
     })
 }
 
 /// An upgrading owner keeps its lock until it has the stronger one, and nobody acquires the key meanwhile.
-fn upgrade_is_atomic(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+fn upgrade_is_atomic(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
     let begins = match action {
-        Some(Action::Upgrade(o, k, _)) => before.mode(o, k).is_none() || after.mode(o, k).is_some(),
+        Action::Upgrade(o, k, _) => before.mode(o, k).is_none() || after.mode(o, k).is_some(),
         _ => true,
     };
     let kept = |(o, k, mode): (usize, usize, Mode)| {
@@ -284,13 +256,13 @@ fn upgrade_is_atomic(m: &LockTable, before: &State, action: Option<Action>, afte
 }
 
 /// Releasing a lock that is not held changes nothing.
-fn release_is_idempotent(_: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
-    !matches!(action, Some(Action::Release(o, k)) if before.mode(o, k).is_none()) || before == after
+fn release_is_idempotent(_: &LockTable, before: &State, action: Action, after: &State) -> bool {
+    !matches!(action, Action::Release(o, k) if before.mode(o, k).is_none()) || before == after
 }
 
 /// An owner that gains a lock was ahead of all that still wait. The only exception is a new request under eventual
 /// fairness, while no upgrader waits and the time of the queue's head is not up.
-fn no_barging(m: &LockTable, before: &State, _: Option<Action>, after: &State) -> bool {
+fn no_barging(m: &LockTable, before: &State, _: Action, after: &State) -> bool {
     let gained = |&(o, k, mode): &(usize, usize, Mode)| before.mode(o, k).is_none_or(|old| mode.is_stronger(old));
     before.held == after.held
         || m.every_holding(after).filter(gained).all(|(o, k, _)| {
@@ -305,16 +277,16 @@ fn no_barging(m: &LockTable, before: &State, _: Option<Action>, after: &State) -
 }
 
 /// A try is granted, and known, and changes nothing else; or it changes nothing.
-fn try_leaves_no_trace(_: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
-    let Some(Action::Try(o, k, mode)) = action else { return true };
+fn try_leaves_no_trace(_: &LockTable, before: &State, action: Action, after: &State) -> bool {
+    let Action::Try(o, k, mode) = action else { return true };
     let granted = after.mode(o, k) == Some(mode) && after.known.contains(place(o, k));
     let quiet = (before.waiters, before.asking, before.wounded) == (after.waiters, after.asking, after.wounded);
     before == after || granted && quiet
 }
 
 /// An owner that cancels is in no queue, and holds the same locks as before its request.
-fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
-    let Some(Action::Cancel(o) | Action::TimeOut(o) | Action::Victim(o) | Action::Die(o)) = action else { return true };
+fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
+    let (Action::Cancel(o) | Action::TimeOut(o) | Action::Victim(o) | Action::Die(o)) = action else { return true };
     let had = |k| match before.grant.get(o) {
         Some(grant) if grant.key == k => grant.before,
         _ => before.mode(o, k),
@@ -325,13 +297,13 @@ fn cancel_leaves_no_trace(m: &LockTable, before: &State, action: Option<Action>,
 
 /// An owner that is told that it holds a key in some mode does, whether it is told at once or by a grant; and one that
 /// has released does not.
-fn answers_are_true(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+fn answers_are_true(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
     let at_once = match action {
-        Some(Action::Request(o, k, mode) | Action::Upgrade(o, k, mode)) => {
+        Action::Request(o, k, mode) | Action::Upgrade(o, k, mode) => {
             after.asking.contains(o) || after.mode(o, k) == Some(mode)
         }
-        Some(Action::Downgrade(o, k, mode)) => after.mode(o, k) == Some(mode),
-        Some(Action::Release(o, k)) => after.mode(o, k).is_none(),
+        Action::Downgrade(o, k, mode) => after.mode(o, k) == Some(mode),
+        Action::Release(o, k) => after.mode(o, k).is_none(),
         _ => true,
     };
     let is_sent = |&(o, _): &(usize, Grant)| before.grant.get(o) != after.grant.get(o);
@@ -342,18 +314,18 @@ fn answers_are_true(m: &LockTable, before: &State, action: Option<Action>, after
         })
 }
 
-fn victim_on_a_cycle(m: &LockTable, before: &State, action: Option<Action>, _: &State) -> bool {
-    !matches!(action, Some(Action::Victim(o)) if !m.is_youngest_on_cycle(before, o))
+fn victim_on_a_cycle(m: &LockTable, before: &State, action: Action, _: &State) -> bool {
+    !matches!(action, Action::Victim(o) if !m.is_youngest_on_cycle(before, o))
 }
 
-fn victim_was_wounded(_: &LockTable, before: &State, action: Option<Action>, _: &State) -> bool {
-    !matches!(action, Some(Action::Die(o)) if !before.wounded.contains(o))
+fn victim_was_wounded(_: &LockTable, before: &State, action: Action, _: &State) -> bool {
+    !matches!(action, Action::Die(o) if !before.wounded.contains(o))
 }
 
 /// A wounded owner is granted only its earlier requests, and stays wounded until it neither holds nor waits.
-fn wounds_last(m: &LockTable, before: &State, action: Option<Action>, after: &State) -> bool {
+fn wounds_last(m: &LockTable, before: &State, action: Action, after: &State) -> bool {
     let refused = match action {
-        Some(Action::Request(o, ..) | Action::Try(o, ..) | Action::Upgrade(o, ..)) => !before.wounded.contains(o),
+        Action::Request(o, ..) | Action::Try(o, ..) | Action::Upgrade(o, ..) => !before.wounded.contains(o),
         _ => true,
     };
     let party = |&o: &usize| (0..m.keys).any(|k| m.parties(after, k).contains(o));
@@ -363,16 +335,16 @@ fn wounds_last(m: &LockTable, before: &State, action: Option<Action>, after: &St
 impl LockTable {
     /// Returns the fairness of the whole table: grants arrive, victims leave, woken waiters retry, time passes, and
     /// holders that are not blocked release. Releases are strongly fair, since a holder may block again and again.
-    fn fair<M: Table>(&self, eventual: bool) -> Vec<Fairness<M>> {
+    fn fair(&self) -> Vec<Fairness<LockTable>> {
         let mut fairness = self.leaves();
         for o in 0..self.owners {
-            fairness.push(weakly_fair(Action::Learn(o).into()));
-            if eventual {
-                fairness.extend([Step::Retry(o), Step::Expire(o)].map(weakly_fair));
+            fairness.push(weakly_fair(Action::Learn(o)));
+            if self.eventual {
+                fairness.extend([Action::Retry(o), Action::Expire(o)].map(weakly_fair));
             }
             for k in 0..self.keys {
                 let release = Action::Release(o, k);
-                let includes = move |&step: &M::Action| matches!(step.into(), Step::Table(action) if action == release);
+                let includes = move |&action: &Action| matches!(action, Action::Release(..)) && action == release;
                 fairness.push(Fairness::strong(format!("{release:?}"), includes));
             }
         }
@@ -380,27 +352,29 @@ impl LockTable {
     }
 
     /// Victims leave.
-    fn leaves<M: Table>(&self) -> Vec<Fairness<M>> {
+    fn leaves(&self) -> Vec<Fairness<LockTable>> {
         let of_one = |o| match self.policy {
-            Policy::Detect => Some(weakly_fair(Action::Victim(o).into())),
+            Policy::Detect => Some(weakly_fair(Action::Victim(o))),
             Policy::WaitDie => None,
-            Policy::WoundWait => Some(weakly_fair(Action::Die(o).into())),
+            Policy::WoundWait => Some(weakly_fair(Action::Die(o))),
         };
         (0..self.owners).filter_map(of_one).collect()
     }
 
     /// Owners differ in age, so each has its own property. A grant must not depend on any timeout or cancellation.
-    fn of_behaviours<M: Table>(&self, eventual: bool) -> Vec<Temporal<M>> {
+    fn of_behaviours(&self) -> Vec<Temporal<LockTable>> {
         let mut claims = Vec::new();
         for o in 0..self.owners {
-            let (asks, holds) =
-                (move |_: &M, s: &State| s.asking.contains(o), move |_: &M, s: &State| s.mode(o, 0).is_some());
-            let cycle = move |m: &M, s: &State| m.rules().is_youngest_on_cycle(s, o);
+            let (asks, holds) = (
+                move |_: &LockTable, s: &State| s.asking.contains(o),
+                move |_: &LockTable, s: &State| s.mode(o, 0).is_some(),
+            );
+            let cycle = move |m: &LockTable, s: &State| m.is_youngest_on_cycle(s, o);
             // Under wait-die the youngest never waits.
             if self.owners > 1 && (self.policy != Policy::WaitDie || o + 1 < self.owners) {
-                claims.push(Temporal::leads_to(WAITER_ENDS[o], asks, move |m, s| !asks(m, s), self.fair(eventual)));
+                claims.push(Temporal::leads_to(WAITER_ENDS[o], asks, move |m, s| !asks(m, s), self.fair()));
             }
-            claims.push(Temporal::leads_to(FREED[o], holds, move |m, s| !holds(m, s), self.fair(eventual)));
+            claims.push(Temporal::leads_to(FREED[o], holds, move |m, s| !holds(m, s), self.fair()));
             if o > 0 && self.can_deadlock() {
                 let gone = Temporal::leads_to(CYCLE_GONE[o - 1], cycle, move |m, s| !cycle(m, s), self.leaves());
                 claims.push(gone);
@@ -408,37 +382,38 @@ impl LockTable {
         }
 
         if self.can_deadlock() {
-            let no_cycle = |m: &M, s: &State| !m.rules().has_cycle(s);
-            let is_no_victim =
-                |&action: &M::Action| !matches!(action.into(), Step::Table(Action::Victim(_) | Action::Die(_)));
+            let no_cycle = |m: &LockTable, s: &State| !m.has_cycle(s);
+            let is_no_victim = |&action: &Action| !matches!(action, Action::Victim(_) | Action::Die(_));
             claims.push(Temporal::always_can(RESOLVED, no_cycle, Some(Box::new(is_no_victim))));
         }
 
         // A blocked owner could leave any deadlock by one of these steps.
-        let gives_up = |&action: &M::Action| {
+        let gives_up = |&action: &Action| {
             matches!(
-                action.into(),
-                Step::Table(Action::Cancel(_) | Action::TimeOut(_) | Action::Downgrade(..)) | Step::BlockedRelease(..)
+                action,
+                Action::Cancel(_) | Action::TimeOut(_) | Action::Downgrade(..) | Action::BlockedRelease(..)
             )
         };
-        let rests = |_: &M, s: &State| s.held == State::default().held && s.asking.is_empty();
+        let rests = |_: &LockTable, s: &State| s.held == State::default().held && s.asking.is_empty();
         claims.push(Temporal::always_can(CAN_BECOME_QUIESCENT, rests, Some(Box::new(gives_up))));
         claims
     }
 }
 
-fn weakly_fair<M: Table>(step: Step) -> Fairness<M> {
-    Fairness::weak(format!("{step:?}"), move |&action: &M::Action| action.into() == step)
+fn weakly_fair(fair: Action) -> Fairness<LockTable> {
+    Fairness::weak(format!("{fair:?}"), move |&action: &Action| action == fair)
 }
 
-/// States a property of steps for the model `M`. The action is `None` for the steps of eventual fairness.
-fn of_step<M: Table>(name: &'static str, holds: fn(&LockTable, &State, Option<Action>, &State) -> bool) -> Temporal<M> {
-    Temporal::step(name, move |m: &M, before, &action, after| holds(m.rules(), before, action.into().action(), after))
+/// States a property of steps. Its condition sees every release as [`Action::Release`].
+fn of_step(name: &'static str, holds: fn(&LockTable, &State, Action, &State) -> bool) -> Temporal<LockTable> {
+    Temporal::step(name, move |m, before, &action, after| match action {
+        Action::BlockedRelease(o, k) => holds(m, before, Action::Release(o, k), after),
+        _ => holds(m, before, action, after),
+    })
 }
 
 /// Returns the properties of steps and behaviours.
-pub(super) fn temporal<M: Table>(model: &M) -> Vec<Temporal<M>> {
-    let m = model.rules();
+pub(super) fn temporal(m: &LockTable) -> Vec<Temporal<LockTable>> {
     let mut claims = vec![
         of_step(RESPONSES_ARE_CORRECT, answers_are_true),
         of_step("only the owner releases", only_the_owner),
@@ -461,13 +436,13 @@ pub(super) fn temporal<M: Table>(model: &M) -> Vec<Temporal<M>> {
         let of_key = |k| Temporal::refinement(REFINES[k], ExcludesMutually::new(m, k));
         claims.extend((0..m.keys).map(of_key));
     }
-    claims.extend(m.of_behaviours(model.is_eventual()));
+    claims.extend(m.of_behaviours());
     claims
 }
 
 impl Describe for LockTable {
     fn action_kinds(&self) -> &'static [&'static str] {
-        &["Request", "Try", "Upgrade", "Downgrade", "Release", "Learn", "Cancel", "TimeOut", "Victim", "Die"]
+        if self.eventual { &KINDS } else { &KINDS[..STRICT_KINDS] }
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
@@ -485,18 +460,7 @@ impl Describe for LockTable {
     }
 
     fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Request(..) => 0,
-            Action::Try(..) => 1,
-            Action::Upgrade(..) => 2,
-            Action::Downgrade(..) => 3,
-            Action::Release(..) => 4,
-            Action::Learn(_) => 5,
-            Action::Cancel(_) => 6,
-            Action::TimeOut(_) => 7,
-            Action::Victim(_) => 8,
-            Action::Die(_) => 9,
-        }
+        action.kind()
     }
 
     fn action_in_words(&self, action: &Action) -> String {
@@ -505,12 +469,14 @@ impl Describe for LockTable {
             Action::Try(o, k, mode) => format!("owner {o} tries key {k} in {}", mode.name()),
             Action::Upgrade(o, k, mode) => format!("owner {o} upgrades key {k} to {}", mode.name()),
             Action::Downgrade(o, k, mode) => format!("owner {o} downgrades key {k} to {}", mode.name()),
-            Action::Release(o, k) => format!("owner {o} releases key {k}"),
+            Action::Release(o, k) | Action::BlockedRelease(o, k) => format!("owner {o} releases key {k}"),
             Action::Learn(o) => format!("owner {o} learns of its grant"),
             Action::Cancel(o) => format!("owner {o} cancels what it has asked for"),
             Action::TimeOut(o) => format!("owner {o} has waited too long"),
             Action::Victim(o) => format!("owner {o} is the victim of a cycle"),
             Action::Die(o) => format!("owner {o} is wounded and waits no longer"),
+            Action::Retry(o) => format!("owner {o} wakes up and retries"),
+            Action::Expire(o) => format!("owner {o} may no longer be overtaken"),
         }
     }
 
@@ -529,7 +495,7 @@ impl Describe for LockTable {
             let given = |&mode: &Mode| s.last.get(of_mode(k, mode)).map(|last| (mode.name().to_owned(), last.into()));
             Value::fields(Mode::ALL.iter().filter_map(given))
         };
-        Value::record([
+        let mut fields = vec![
             ("holders", Value::list((0..self.keys).map(of_key))),
             ("known", Value::list((0..self.keys).map(known))),
             ("waiters", Value::list(self.lines(s).map(|(_, waiters)| Value::list(waiters.iter().map(waiter))))),
@@ -539,7 +505,14 @@ impl Describe for LockTable {
             ("sequencers", Value::list((0..self.keys).map(sequencers))),
             ("last", Value::list((0..self.keys).map(last))),
             ("fresh", Value::list((0..self.keys).map(|k| Value::set(s.fresh_generations(k))))),
-        ])
+        ];
+        if self.eventual {
+            let heads = |is: fn(Waiters) -> bool| {
+                Value::set(s.waiters.into_iter().filter(|&w| is(w)).filter_map(Waiters::head))
+            };
+            fields.extend([("woken", heads(Waiters::is_woken)), ("due", heads(Waiters::is_due))]);
+        }
+        Value::fields(fields)
     }
 
     fn canonical(&self, s: &State) -> Option<State> {

@@ -1,23 +1,21 @@
 //! The lock table, seen key by key, refines mutual exclusion.
 
-use super::{LockTable, Mode, State, of_generation, of_mode, place};
+use super::{Action, LockTable, Mode, State, of_generation, of_mode, place};
 use proofmark_model_problems::mutual_exclusion::{self, MutualExclusion};
 use proofmark_vocabulary::Refinement;
-use std::marker::PhantomData;
 
 /// Maps one key of the table to mutual exclusion. X is exclusive, and every other mode is shared. The specification
 /// does not require that some shared modes conflict, or that a generation begins while the key is held. So its
 /// sequencer counts only the generations that began when the key had no other holder.
-pub(super) struct ExcludesMutually<A> {
+pub(super) struct ExcludesMutually {
     problem: MutualExclusion,
     key: usize,
-    actions: PhantomData<A>,
 }
 
-impl<A> ExcludesMutually<A> {
+impl ExcludesMutually {
     pub(super) fn new(m: &LockTable, key: usize) -> Self {
         let problem = MutualExclusion { clients: m.owners, generations: m.generations, bug: None };
-        Self { problem, key, actions: PhantomData }
+        Self { problem, key }
     }
 
     fn acquire(client: usize, mode: Mode) -> mutual_exclusion::Action {
@@ -44,9 +42,9 @@ impl State {
     }
 }
 
-impl<A> Refinement for ExcludesMutually<A> {
+impl Refinement for ExcludesMutually {
     type Concrete = State;
-    type Event = A;
+    type Event = Action;
     type Spec = MutualExclusion;
 
     fn spec(&self) -> &MutualExclusion {
@@ -71,7 +69,7 @@ impl<A> Refinement for ExcludesMutually<A> {
 
     /// Releases come first, then conversions (each a release and an acquisition), then acquisitions: the actor's, and
     /// then those of the waiters in queue order.
-    fn witness(&self, before: &State, _: &A, after: &State) -> Vec<mutual_exclusion::Action> {
+    fn witness(&self, before: &State, _: &Action, after: &State) -> Vec<mutual_exclusion::Action> {
         let k = self.key;
         let waiters = before.waiters[k];
         let queued = |o: &usize| waiters.place_of(*o).is_some();

@@ -13,22 +13,13 @@ pub(super) fn processes(m: &LockTable) -> Vec<String> {
 /// A step belongs to its owner, and the table sends the resulting grants to waiters. An owner that cancels receives its
 /// grant and releases it.
 pub(super) fn of(m: &LockTable, before: &State, action: Action, after: &State) -> Scene {
-    let (owner, told) = match action {
-        Action::Learn(o) | Action::Cancel(o) => (o, grant(m, before, o)),
-        Action::Request(o, ..)
-        | Action::Try(o, ..)
-        | Action::Upgrade(o, ..)
-        | Action::Downgrade(o, ..)
-        | Action::Release(o, _)
-        | Action::TimeOut(o)
-        | Action::Victim(o)
-        | Action::Die(o) => (o, None),
-    };
+    let (owner, ..) = action.arguments();
+    let told = if matches!(action, Action::Learn(_) | Action::Cancel(_)) { grant(m, before, owner) } else { None };
     Scene { sent: grants(m, before, after), received: told.into_iter().collect(), ..Scene::at(owner) }
 }
 
 /// Returns the grants that a step sends.
-pub(super) fn grants(m: &LockTable, before: &State, after: &State) -> Vec<Message> {
+fn grants(m: &LockTable, before: &State, after: &State) -> Vec<Message> {
     let was_on_its_way = |o, message: &Message| grant(m, before, o).as_ref() == Some(message);
     (0..m.owners).filter_map(|o| grant(m, after, o).filter(|message| !was_on_its_way(o, message))).collect()
 }

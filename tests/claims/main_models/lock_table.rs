@@ -2,7 +2,7 @@
 
 use crate::claims::{Claims, Feature, Refutation, Story, case, check};
 use proofmark_harness::verdict::PropertyVerdict;
-use proofmark_model_lock_table::{Action, FairTable, LockTable, Mode, Policy, State, Step};
+use proofmark_model_lock_table::{Action, LockTable, Mode, Policy, State};
 use proofmark_vocabulary::Model;
 
 pub(super) const CLAIMS: Claims =
@@ -109,14 +109,21 @@ fn no_general_claim_of_progress_holds_beside_a_permanent_deadlock() {
 #[test]
 fn a_waiting_owner_may_still_release_another_key() {
     const X: Mode = Mode::Exclusive;
-    let rules = LockTable { owners: 2, keys: 2, policy: Policy::Detect, modes: &[X], generations: 0, bug: None };
-    let model = FairTable::of(rules, false);
+    let model = LockTable {
+        owners: 2,
+        keys: 2,
+        policy: Policy::Detect,
+        modes: &[X],
+        generations: 0,
+        eventual: false,
+        bug: None,
+    };
     let mut state = State::default();
     for action in [Action::Request(0, 0, X), Action::Request(1, 1, X), Action::Request(0, 1, X)] {
-        state = model.next_state(&state, action.into()).unwrap();
+        state = model.next_state(&state, action).unwrap();
     }
 
-    let release = Step::from(Action::Release(0, 0));
+    let release = Action::Release(0, 0);
     let (listed, after) = model.next_steps(&state).into_iter().find(|(step, _)| *step == release).unwrap();
     assert_eq!(format!("{listed:?}"), "Release(0, 0)");
     assert_eq!((after.mode(0, 0), after.waits(0)), (None, Some(1)));

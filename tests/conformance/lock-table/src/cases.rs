@@ -7,7 +7,7 @@ use super::threads::{NoOrder, check_linearizable};
 use proofmark_conform::alignment::{AlignedRun, AlignmentVerdict, align_history, unaligned_history};
 use proofmark_conform::explain::explain;
 use proofmark_conform::interleave::{Case, Counter, Explorer, Interleavings, undecided, unexplained};
-use proofmark_model_lock_table::{FairTable, LockTable, MOST_OWNERS, Mode, Policy};
+use proofmark_model_lock_table::{LockTable, MOST_OWNERS, Mode, Policy};
 use proofmark_protocols::locks::table::Bug;
 use proofmark_vocabulary::Profile;
 use serde::Deserialize;
@@ -109,8 +109,7 @@ macro_rules! package {
     ($module:ident: $package:ident) => {
         mod $module {
             use super::{
-                Answer, Bug, Counter, FairTable, LockTable, MOST_OWNERS, Mode, Moment, Operation, Policy, as_json,
-                judge,
+                Answer, Bug, Counter, LockTable, MOST_OWNERS, Mode, Moment, Operation, Policy, as_json, judge,
             };
             use std::sync::Arc;
             use $package::cases::{self, Case, History, Recorder};
@@ -143,15 +142,22 @@ macro_rules! package {
             }
 
             /// Returns the model that judges a case.
-            pub(super) fn model(case: &Case) -> FairTable {
+            pub(super) fn model(case: &Case) -> LockTable {
                 let policy = match case.policy {
                     table::Policy::Detect => Policy::Detect,
                     table::Policy::WaitDie => Policy::WaitDie,
                     table::Policy::WoundWait => Policy::WoundWait,
                 };
-                let rules =
-                    LockTable { owners: MOST_OWNERS, keys: 2, policy, modes: Mode::ALL, generations: 0, bug: None };
-                FairTable::of(rules, case.fairness != table::Fairness::Strict)
+                let eventual = case.fairness != table::Fairness::Strict;
+                LockTable {
+                    owners: MOST_OWNERS,
+                    keys: 2,
+                    policy,
+                    modes: Mode::ALL,
+                    generations: 0,
+                    eventual,
+                    bug: None,
+                }
             }
 
             /// Returns this package's copy of a bug.
@@ -203,7 +209,7 @@ package!(stress: proofmark_stress);
 
 /// Fails the case if the model does not explain its history. A case with more threads than the model has owners is only
 /// checked for linearizability.
-fn judge(model: &FairTable, threads: usize, history: impl Iterator<Item = Moment>) {
+fn judge(model: &LockTable, threads: usize, history: impl Iterator<Item = Moment>) {
     let moments: Vec<_> = history.collect();
     if threads > MOST_OWNERS {
         return check_linearizable(&moments).unwrap_or_else(|none| match none {
@@ -329,7 +335,7 @@ impl Interleavings for Cases {
 }
 
 /// Returns the number of threads of a case, and the model that judges it.
-fn threads_and_model(name: &str) -> Option<(usize, FairTable)> {
+fn threads_and_model(name: &str) -> Option<(usize, LockTable)> {
     let of_loom = loom_cases().find(|(other, ..)| *other == name).map(|(_, explored, _)| explored.case);
     let of_stress = || STRESSED.iter().find(|(other, _)| *other == name).map(|(_, case)| case.name);
     let case = of_loom.or_else(of_stress).unwrap_or(name);

@@ -2,7 +2,7 @@
 
 use proofmark_conform::alignment::HistoryEvent;
 use proofmark_conform::explain::{Call, Step};
-use proofmark_model_lock_table::{self as model, Action, FairTable, LockTable, MOST_OWNERS, Mode, Policy, State};
+use proofmark_model_lock_table::{Action, LockTable, MOST_OWNERS, Mode, Policy, State};
 use proofmark_vocabulary::{Model, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -81,7 +81,7 @@ impl Answer {
 }
 
 /// Returns the calls of a history, each with the sequences of the model's steps that can explain its response.
-pub(super) fn calls(history: &[Moment], eventual: bool) -> Vec<Call<FairTable>> {
+pub(super) fn calls(history: &[Moment], eventual: bool) -> Vec<Call<LockTable>> {
     let mut calls = Vec::new();
     let mut invocations = Vec::new();
     for (time, moment) in history.iter().copied().enumerate() {
@@ -146,7 +146,7 @@ pub(super) fn describe_events(history: &[Moment]) -> (Vec<String>, Vec<HistoryEv
 
 /// Returns the other responses that a call could have had, so that a report can show those that the model allows. Each
 /// has a description, and the calls of the history that ends with it.
-pub(super) fn other_responses(history: &[Moment], call: usize, eventual: bool) -> Vec<(Value, Vec<Call<FairTable>>)> {
+pub(super) fn other_responses(history: &[Moment], call: usize, eventual: bool) -> Vec<(Value, Vec<Call<LockTable>>)> {
     let is_response = |moment: &Moment| matches!(moment, Moment::Responded { call: other, .. } if *other == call);
     let Some(position) = history.iter().position(is_response) else { return Vec::new() };
     let earlier = &history[..position];
@@ -173,7 +173,7 @@ pub(super) fn other_responses(history: &[Moment], call: usize, eventual: bool) -
 }
 
 /// Steps that the model takes for one call. Steps of other calls may come between them.
-type Sequence = Vec<Step<FairTable>>;
+type Sequence = Vec<Step<LockTable>>;
 
 /// Returns the sequences that may explain a call. `answer` is `None` if the call is pending.
 fn explanations(owner: usize, operation: Operation, answer: Option<Answer>, eventual: bool) -> Vec<Sequence> {
@@ -192,19 +192,19 @@ fn explanations(owner: usize, operation: Operation, answer: Option<Answer>, even
 
 /// Explains a call that may wait. One action makes the request, and another ends the wait.
 fn explain_blocking(owner: usize, request: Action, answer: Option<Answer>) -> Vec<Sequence> {
-    let ends_with = |end: Action| vec![takes(request), takes(end)];
+    let ends_with = |end: Action| vec![Step::Takes(request), Step::Takes(end)];
     match answer {
         // The owner waits and later learns of its grant, or it is granted the key at once.
         Some(Answer::Done | Answer::Granted(_)) => {
-            vec![ends_with(Action::Learn(owner)), vec![takes(request), does_not_wait(owner)]]
+            vec![ends_with(Action::Learn(owner)), vec![Step::Takes(request), does_not_wait(owner)]]
         }
         Some(Answer::TimedOut) => vec![ends_with(Action::TimeOut(owner))],
         Some(Answer::Cancelled) => vec![ends_with(Action::Cancel(owner))],
         Some(Answer::Deadlock) => vec![ends_with(Action::Victim(owner))],
 
         // The owner is wounded while it waits, or was wounded before its request.
-        Some(Answer::Wounded) => vec![ends_with(Action::Die(owner)), vec![refuses(request)]],
-        Some(Answer::Refused) => vec![vec![refuses(request)]],
+        Some(Answer::Wounded) => vec![ends_with(Action::Die(owner)), vec![Step::Refuses(request)]],
+        Some(Answer::Refused) => vec![vec![Step::Refuses(request)]],
 
         // The wait of a pending call may already have ended, in any way.
         None => {
@@ -218,12 +218,12 @@ fn explain_blocking(owner: usize, request: Action, answer: Option<Answer>) -> Ve
 /// if an upgrade is invalid or would have to wait.
 fn explain_try_upgrade(owner: usize, upgrade: Action, answer: Option<Answer>) -> Vec<Sequence> {
     match answer {
-        Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![takes(upgrade), does_not_wait(owner)]],
+        Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![Step::Takes(upgrade), does_not_wait(owner)]],
         Some(_) => {
             let would_wait = move |state: &State| {
                 any_owner_may_wait().next_state(state, upgrade).is_some_and(|after| after.asking.contains(owner))
             };
-            vec![vec![refuses(upgrade)], vec![Step::Finds(Box::new(would_wait))]]
+            vec![vec![Step::Refuses(upgrade)], vec![Step::Finds(Box::new(would_wait))]]
         }
     }
 }
@@ -231,16 +231,16 @@ fn explain_try_upgrade(owner: usize, upgrade: Action, answer: Option<Answer>) ->
 /// Explains a call that never waits. It fails only if its action is disabled.
 fn explain_atomic(action: Action, answer: Option<Answer>) -> Vec<Sequence> {
     match answer {
-        Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![takes(action)]],
-        Some(_) => vec![vec![refuses(action)]],
+        Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![Step::Takes(action)]],
+        Some(_) => vec![vec![Step::Refuses(action)]],
     }
 }
 
 /// Extends the sequences of a request for eventual fairness: while it waits, its time may be up, and it may retry. One
 /// retry is enough, because no caller can observe one that fails.
 fn with_retry(owner: usize, in_strict_order: impl Fn() -> Vec<Sequence>) -> Vec<Sequence> {
-    let expire = model::Step::Expire(owner);
-    let retry = model::Step::Retry(owner);
+    let expire = Action::Expire(owner);
+    let retry = Action::Retry(owner);
 
     // The search tries the last sequence first, so the shortest come last.
     let mut sequences = Vec::new();
@@ -255,22 +255,22 @@ fn with_retry(owner: usize, in_strict_order: impl Fn() -> Vec<Sequence>) -> Vec<
     sequences
 }
 
-fn takes(action: Action) -> Step<FairTable> {
-    Step::Takes(action.into())
-}
-
-fn refuses(action: Action) -> Step<FairTable> {
-    Step::Refuses(action.into())
-}
-
 /// Returns a step that requires an owner to have no request in progress.
-fn does_not_wait(owner: usize) -> Step<FairTable> {
+fn does_not_wait(owner: usize) -> Step<LockTable> {
     Step::Finds(Box::new(move |state: &State| !state.asking.contains(owner)))
 }
 
 /// Returns a table whose policy lets every request wait.
 const fn any_owner_may_wait() -> LockTable {
-    LockTable { owners: MOST_OWNERS, keys: 2, policy: Policy::Detect, modes: Mode::ALL, generations: 0, bug: None }
+    LockTable {
+        owners: MOST_OWNERS,
+        keys: 2,
+        policy: Policy::Detect,
+        modes: Mode::ALL,
+        generations: 0,
+        eventual: false,
+        bug: None,
+    }
 }
 
 /// Serializes a mode as its name.

@@ -39,7 +39,7 @@ use proofmark_conform::mapping::{Field, Mapping, Refines, Whole};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::{Never, NodeId};
 use proofmark_model_lock_table::{
-    self as model, Action, FairTable, Guard, MOST_GENERATIONS, Policy, Step, of_generation, of_mode, place,
+    self as model, Action, Guard, MOST_GENERATIONS, Policy, of_generation, of_mode, place,
 };
 use proofmark_protocols::Planted;
 use proofmark_protocols::locks::table::entry::{Entry, Waiting};
@@ -99,7 +99,7 @@ impl LockTable {
     fn detects_deadlock<'a>(&'a self, s: &'a State<Entries>) -> impl Iterator<Item = bool> {
         let refines = Refines::instance(LockTable { model_bug: None, ..self.clone() }.mapping(), 0);
         let model_state = refines.abstraction(s);
-        let is_victim = move |owner| refines.spec().rules.next_state(&model_state, Action::Victim(owner)).is_some();
+        let is_victim = move |owner| refines.spec().next_state(&model_state, Action::Victim(owner)).is_some();
         (0..self.owners).map(move |owner| !is_victim(owner) || search_finds_cycle(s, owner))
     }
 }
@@ -275,8 +275,9 @@ impl Linked for LockTable {
 
     fn mapping(&self) -> TableMapping {
         let Self { owners, keys, model_modes: modes, generations, model_bug: bug, .. } = *self;
-        let rules = model::LockTable { owners, keys, policy: Policy::Detect, modes, generations, bug };
-        TableMapping(FairTable::of(rules, self.eventual))
+        let rules =
+            model::LockTable { owners, keys, policy: Policy::Detect, modes, generations, eventual: self.eventual, bug };
+        TableMapping(rules)
     }
 
     fn with_model_bug(self, bug: model::Bug) -> Self {
@@ -313,7 +314,7 @@ impl Linked for LockTable {
 }
 
 /// The refinement mapping. The whole table is one instance of the model, and the only node sets all of its variables.
-pub(crate) struct TableMapping(FairTable);
+pub(crate) struct TableMapping(model::LockTable);
 
 const fn model_mode(mode: Mode) -> model::Mode {
     match mode {
@@ -328,7 +329,7 @@ const fn model_mode(mode: Mode) -> model::Mode {
 impl TableMapping {
     /// Sets the model's variables for key `k`.
     fn map_key(&self, state: &mut model::State, k: usize, key: &Key) {
-        let has_sequencers = self.0.rules.generations > 0;
+        let has_sequencers = self.0.generations > 0;
         for holding in key.entry.iter().flat_map(Entry::holdings) {
             let at = place(number(holding.owner), k);
             state.held = state.held.with(at, Some(model_mode(holding.mode)));
@@ -362,12 +363,11 @@ impl TableMapping {
 
     /// Returns the sequences of an action that may grant waiters. Each of these then takes `Learn`. The event does not
     /// name them, so there is one sequence for each set of owners.
-    fn with_learning(&self, action: impl Into<Step>) -> Vec<Vec<Step>> {
-        let action = action.into();
-        let owners = self.0.rules.owners;
+    fn with_learning(&self, action: Action) -> Vec<Vec<Action>> {
+        let owners = self.0.owners;
         let sequence = |granted: usize| {
             let learns = (0..owners).filter(|owner| granted >> owner & 1 == 1).map(Action::Learn);
-            std::iter::once(action).chain(learns.map(Step::Table)).collect()
+            std::iter::once(action).chain(learns).collect()
         };
         (0..1 << owners).map(sequence).collect()
     }
@@ -381,10 +381,10 @@ fn generation(sequencer: u64) -> Option<u8> {
 
 impl Mapping for TableMapping {
     type Core = Entries;
-    type Spec = FairTable;
+    type Spec = model::LockTable;
     type Instance = Whole;
 
-    fn spec(&self) -> &FairTable {
+    fn spec(&self) -> &model::LockTable {
         &self.0
     }
 
@@ -410,43 +410,43 @@ impl Mapping for TableMapping {
         fields.into_iter().map(Field::Whole).collect()
     }
 
-    fn explanations(&self, event: &Event<Entries>) -> Vec<Vec<Step>> {
+    fn explanations(&self, event: &Event<Entries>) -> Vec<Vec<Action>> {
         let Event::Request(_, Request { owner, operation }) = *event else { return Vec::new() };
         match operation {
             // These grant the key to their own owner at most.
-            Operation::Request(key, mode) => vec![vec![Action::Request(owner, key, model_mode(mode)).into()]],
-            Operation::Try(key, mode) => vec![vec![Action::Try(owner, key, model_mode(mode)).into()]],
-            Operation::Upgrade(key, mode) => vec![vec![Action::Upgrade(owner, key, model_mode(mode)).into()]],
-            Operation::Expire => vec![vec![Step::Expire(owner)]],
+            Operation::Request(key, mode) => vec![vec![Action::Request(owner, key, model_mode(mode))]],
+            Operation::Try(key, mode) => vec![vec![Action::Try(owner, key, model_mode(mode))]],
+            Operation::Upgrade(key, mode) => vec![vec![Action::Upgrade(owner, key, model_mode(mode))]],
+            Operation::Expire => vec![vec![Action::Expire(owner)]],
 
             // These may grant the key to waiters.
             Operation::Downgrade(key, mode) => self.with_learning(Action::Downgrade(owner, key, model_mode(mode))),
             Operation::Release(key) => self.with_learning(Action::Release(owner, key)),
             Operation::Cancel => self.with_learning(Action::Cancel(owner)),
             Operation::TimeOut => self.with_learning(Action::TimeOut(owner)),
-            Operation::Retry => self.with_learning(Step::Retry(owner)),
+            Operation::Retry => self.with_learning(Action::Retry(owner)),
 
             // The victim need not be the owner that searches.
             Operation::Search => {
-                (0..self.0.rules.owners).flat_map(|victim| self.with_learning(Action::Victim(victim))).collect()
+                (0..self.0.owners).flat_map(|victim| self.with_learning(Action::Victim(victim))).collect()
             }
         }
     }
 
-    fn actor(&self, _: &Step) -> NodeId {
+    fn actor(&self, _: &Action) -> NodeId {
         TABLE
     }
 
-    fn leaves_out(&self, state: &model::State, action: &Step) -> Option<&'static str> {
-        let granted = (0..self.0.rules.owners).find(|&owner| state.grant.get(owner).is_some())?;
-        (*action != Action::Learn(granted).into()).then_some("an owner learns of its grant in the step that grants it")
+    fn leaves_out(&self, state: &model::State, action: &Action) -> Option<&'static str> {
+        let granted = (0..self.0.owners).find(|&owner| state.grant.get(owner).is_some())?;
+        (*action != Action::Learn(granted)).then_some("an owner learns of its grant in the step that grants it")
     }
 
-    fn leaves_open(&self, state: &model::State, action: &Step) -> Option<&'static str> {
-        let Action::Victim(victim) = action.action()? else { return None };
-        let correct = model::LockTable { bug: None, ..self.0.rules };
+    fn leaves_open(&self, state: &model::State, action: &Action) -> Option<&'static str> {
+        let Action::Victim(victim) = *action else { return None };
+        let correct = model::LockTable { bug: None, ..self.0 };
         let is_victim = |owner| correct.next_state(state, Action::Victim(owner)).is_some();
-        let has_other_victim = (0..self.0.rules.owners).any(|other| other != victim && is_victim(other));
+        let has_other_victim = (0..self.0.owners).any(|other| other != victim && is_victim(other));
         has_other_victim.then_some("with several deadlocks, the order of the holders decides which is found first")
     }
 }

@@ -35,10 +35,12 @@ fn driver(rules: &'static Rules, planted: Planted<Bug>) -> Driver<Rules, (Table,
                 Action::Try(owner, key, mode) => tasks[owner].try_acquire(key, code_mode(mode))?,
                 Action::Upgrade(owner, key, mode) => tasks[owner].upgrade(key, code_mode(mode))?,
                 Action::Downgrade(owner, key, mode) => tasks[owner].downgrade(key, code_mode(mode))?,
-                Action::Release(owner, key) => tasks[owner].release(key),
+                Action::Release(owner, key) | Action::BlockedRelease(owner, key) => tasks[owner].release(key),
                 Action::Learn(owner) => tasks[owner].poll()?,
                 Action::Cancel(owner) => tasks[owner].pending = None,
-                Action::TimeOut(_) | Action::Victim(_) | Action::Die(_) => unreachable!("it is never requested"),
+                Action::TimeOut(_) | Action::Victim(_) | Action::Die(_) | Action::Retry(_) | Action::Expire(_) => {
+                    unreachable!("it is never requested")
+                }
             }
             poll_waiters(table, tasks, victim_error);
             Ok(())
@@ -210,8 +212,15 @@ fn planted_bugs_diverge() {
     }
 }
 
-const QUEUE: Rules =
-    Rules { owners: 3, keys: 1, policy: model::Policy::Detect, modes: &[Shared, Exclusive], generations: 0, bug: None };
+const QUEUE: Rules = Rules {
+    owners: 3,
+    keys: 1,
+    policy: model::Policy::Detect,
+    modes: &[Shared, Exclusive],
+    generations: 0,
+    eventual: false,
+    bug: None,
+};
 const UPDATE: Rules = Rules { modes: &[Shared, Update], ..QUEUE };
 const TWO_KEYS: Rules = Rules { owners: 2, keys: 2, ..QUEUE };
 const ALL_MODES: Rules = Rules { owners: 2, modes: model::Mode::ALL, ..QUEUE };
