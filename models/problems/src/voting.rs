@@ -129,7 +129,6 @@ impl Voting {
     }
 
     /// `SafeAt`: no value other than `v` has been or can ever be chosen in any ballot below `b`.
-    #[doc(hidden)]
     pub fn safe_at(&self, s: &State, b: u8, v: usize) -> bool {
         (0..b).all(|c| self.none_other_choosable_at(s, c, v))
     }

@@ -103,8 +103,6 @@ pub enum Bug {
     AnswersByIndex,
     /// A leader that is deposed tells its client that the request is not committed.
     DeposedRejects,
-    /// A server's promise ends before its leader's lease. This is the same bug as `Drop(Guard::LeaseOver)`.
-    ClocksDrift,
     /// A leader never aborts a leadership transfer.
     TransferNeverAborted,
 }

@@ -41,8 +41,7 @@ impl Raft {
     /// Stops ignoring candidates, because the minimum election timeout has passed without a message from a leader.
     pub(super) fn expire(&self, s: &mut State, i: usize) -> Result<(), Guard> {
         // The model assumes that a leader's lease ends before the promise on which it depends.
-        let mut is_lease_over = !self.leases || self.all().all(|leader| !Self::has_lease_from(s, leader, i));
-        mutate!(self, ClocksDrift => is_lease_over = true);
+        let is_lease_over = !self.leases || self.all().all(|leader| !Self::has_lease_from(s, leader, i));
         self.require(is_lease_over, Guard::LeaseOver)?;
 
         s.fresh = s.fresh.without(i);

@@ -126,8 +126,7 @@ impl Progress {
     pub(super) const fn with_server(self, server: usize, other: Self, known: usize) -> Self {
         let all = (1 << WIDTH) - 1;
         let (to, from) = (server as u32 * WIDTH, known as u32 * WIDTH);
-        let mark = if other.has_lost(known) { lost(server) } else { 0 };
-        Self(self.0 & !(all << to | lost(server)) | (other.0 >> from & all) << to | mark)
+        Self(self.0 & !(all << to) | (other.0 >> from & all) << to)
     }
 
     /// Returns the mode in which the leader sends to the server.
@@ -161,24 +160,6 @@ impl Progress {
         }
     }
 
-    /// Returns whether [`losing`](Self::losing) has marked the server since its state last changed.
-    ///
-    /// The model itself marks no server, because its transport may report a loss at any time.
-    #[inline]
-    pub const fn has_lost(self, server: usize) -> bool {
-        self.0 & lost(server) != 0
-    }
-
-    /// Returns this progress with a mark that a message to the server was lost. A lost probe leaves no mark.
-    #[inline]
-    #[must_use]
-    pub const fn losing(self, server: usize) -> Self {
-        match self.state(server) {
-            ProgressState::Probe => self,
-            _ => Self(self.0 | lost(server)),
-        }
-    }
-
     /// Pauses sending to a server until it answers a heartbeat, or resumes it.
     #[inline]
     #[must_use]
@@ -209,7 +190,7 @@ impl Progress {
 
     #[inline]
     const fn reset(self, server: usize, state: ProgressState) -> Self {
-        Self(self.0 & !lost(server)).set(server, STATE, state as u8).set(server, PAUSED, 0)
+        self.set(server, STATE, state as u8).set(server, PAUSED, 0)
     }
 
     #[inline]
@@ -232,12 +213,6 @@ const MATCH: (u32, u32) = (4, 4);
 const STATE: (u32, u32) = (8, 2);
 const PAUSED: (u32, u32) = (10, 1);
 const WIDTH: u32 = 11;
-
-/// Returns the bit that marks a loss. These bits follow the fields of all servers: moving a field would change the
-/// fingerprints of states, which links to the explorer contain.
-const fn lost(server: usize) -> u64 {
-    1 << (MOST_SERVERS * WIDTH as usize + server)
-}
 
 impl fmt::Debug for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -270,17 +245,6 @@ mod tests {
         let progress = Progress::new(5, 9).with_match(4, 8).with_next(4, 3);
         assert!((0..4).all(|server| (progress.next(server), progress.matched(server)) == (9, 0)));
         assert_eq!((progress.next(4), progress.matched(4)), (3, 8));
-    }
-
-    #[test]
-    fn a_loss_is_marked_until_the_state_changes() {
-        let probing = Progress::new(5, 9).with_match(4, 3);
-        assert_eq!(probing.losing(4), probing);
-        let lost = probing.becoming(4, ProgressState::Replicate).losing(4);
-        assert!(lost.has_lost(4) && (0..4).all(|server| !lost.has_lost(server)));
-        assert_eq!((lost.next(4), lost.matched(4), lost.state(4)), (4, 3, ProgressState::Replicate));
-        assert!(!lost.becoming_snapshot(4, 7).has_lost(4));
-        assert!(probing.with_server(0, lost, 4).has_lost(0) && !lost.with_server(4, probing, 0).has_lost(4));
     }
 
     #[test]
