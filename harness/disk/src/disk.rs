@@ -25,13 +25,15 @@ pub struct Settings {
     pub atomic_sectors: bool,
 }
 
-/// The rules that decide what survives a crash.
+/// The rules for the changes that are durable without a sync of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Durability {
-    /// The rules of ext4 with its default options.
-    Ext4,
-    /// Only the promises of the manual pages.
+    /// Contents are durable after a sync of their file, and names after a sync of their directory, as POSIX promises.
     Strict,
+    /// The rules of ext4 with its default options. A sync that commits the journal makes all earlier directory
+    /// operations durable, and the kernel writes old changes back.
+    Ext4,
 }
 
 /// A file before a change.

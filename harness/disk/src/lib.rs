@@ -16,7 +16,6 @@ mod queue;
 mod ranges;
 mod space;
 
-#[doc(hidden)]
 pub use {
     crash::outcome::{FileOutcome, Loss, Lost, Outcome, Patch},
     crash::{Contents, CrashStates, State},

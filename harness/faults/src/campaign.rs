@@ -44,23 +44,19 @@ pub trait Watch {
     fn checking(&self, _limits: &Limits) {}
 
     /// Notes that the cluster has started, and that the faults begin.
-    #[doc(hidden)]
     fn faults_begin(&self) {}
 
     /// Returns whether the rest of the plan must be skipped. The run then recovers, and is judged as usual.
-    #[doc(hidden)]
     fn must_end_faults(&self) -> bool {
         false
     }
 
     /// Returns whether a cluster that has missed the limit of this rule gets more time. The run polls it.
-    #[doc(hidden)]
     fn ask_for_second_chance(&self, _rule: &'static str) -> SecondChance {
         SecondChance::Denied
     }
 
     /// Notes that the cluster no longer needs its second chance.
-    #[doc(hidden)]
     fn note_late_recovery(&self) {}
 }
 

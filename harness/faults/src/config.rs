@@ -189,7 +189,6 @@ impl Test {
 
     /// Returns the plan of a seed with only as many episodes as fit into a time. Returns `None` if the test has its own
     /// plan or duration, or if the time is too short for each kind of fault to occur alone.
-    #[doc(hidden)]
     pub fn shortened_plan(&self, seed: u64, time: Duration) -> Option<Plan> {
         let nemesis = self.nemesis_for(time.min(LONGEST_DURATION));
         let is_free = self.fixed_plan.is_none() && self.duration.is_none();
@@ -286,7 +285,7 @@ impl Test {
         test.nemesis.abilities.knows_leader = test.nodes.each.iter().any(|node| node.role.is_some());
         test.nemesis.abilities.sees_steps = true;
         test.nemesis.abilities.runs_processes = true;
-        test.nemesis.has_disk_model = true;
+        test.nemesis.abilities.has_disk_model = true;
         test.nemesis.abilities.has_locks = test.workload.build().holds_lock(0).is_some();
         for item in root.entries("fault")? {
             test.add_own_fault(&item, names)?;

@@ -45,19 +45,17 @@ mod verdict;
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
 pub use proofmark_scenario::Plan;
-// For the command line, and no part of the public API.
 #[doc(hidden)]
-pub use proofmark_scenario::{run::Coverage, saved::quote};
+pub use proofmark_scenario::saved::quote;
 pub use report::Report;
 pub use verdict::Verdict;
 #[cfg(unix)]
-pub use {campaign::Run, campaign::Watch, config::Test, error::Error};
+pub use {campaign::Run, campaign::SecondChance, campaign::Watch, config::Test, error::Error};
 
 /// Campaigns, for the command line. This is no part of the public API.
 #[cfg(unix)]
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::campaign::SecondChance;
     pub use crate::campaign::pool::{Executor, Jobs};
     pub use crate::campaign::search::{Campaign, Event};
     pub use crate::campaign::shrink::shrink;

@@ -27,8 +27,7 @@ use clock::Clock;
 use disk::{Disk, Scope};
 use faults::{Active, Faults};
 use proofmark_disk::{CrashStates, Settings};
-use proofmark_scenario::run::Moment;
-use proofmark_scenario::{Fault, FaultKind, Plan, Rng};
+use proofmark_scenario::{Fault, FaultKind, Moment, Plan, Rng};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -243,12 +242,12 @@ impl Machine {
 impl Behaviour {
     /// Draws the state that a crash leaves.
     fn choose(self, states: &CrashStates, rng: &mut Rng) -> proofmark_disk::State {
-        let total_loss_percent = if self.reorders { TOTAL_LOSS_PERCENT } else { FORMER_TOTAL_LOSS_PERCENT };
+        let total_loss_percent = if self.reorders { TOTAL_LOSS_PERCENT } else { TOTAL_LOSS_PERCENT_WITHOUT_REORDERING };
         if !self.tears || rng.percent(total_loss_percent) {
             return states.all_lost();
         }
         let below = &mut |limit| rng.below(limit);
-        if self.reorders { states.random(below) } else { states.former_faults(below) }
+        if self.reorders { states.random(below) } else { states.random_prefix_of_changes(below) }
     }
 }
 
@@ -288,5 +287,5 @@ pub(crate) const CLOCK_KINDS: [FaultKind; 3] = [FaultKind::ClockJump, FaultKind:
 /// Probability that a crash with torn writes loses all unsynced changes, which shows a missing sync best.
 const TOTAL_LOSS_PERCENT: u64 = 25;
 /// The same probability in a plan without `reordering`.
-const FORMER_TOTAL_LOSS_PERCENT: u64 = 50;
+const TOTAL_LOSS_PERCENT_WITHOUT_REORDERING: u64 = 50;
 const LONGEST_PROBE: Duration = Duration::from_mins(1);

@@ -257,7 +257,7 @@ impl Process {
     }
 
     /// Kills several commands at the same moment, and returns what [`kill`](Self::kill) would for each.
-    pub fn kill_all(processes: Vec<Self>) -> Vec<Option<ExitStatus>> {
+    pub(crate) fn kill_all(processes: Vec<Self>) -> Vec<Option<ExitStatus>> {
         let before: Vec<_> = processes.iter().map(Self::ended).collect();
         Tree::signal_all(&processes.iter().map(|process| process.tree).collect::<Vec<_>>(), Signal::KILL);
         let finish = |(mut process, before): (Self, Option<ExitStatus>)| {

@@ -66,8 +66,8 @@ impl Report {
     }
 
     /// Adds the shapes of this run's episodes to those of a campaign, and shows the sum from now on.
-    #[doc(hidden)]
-    pub fn count_shapes(&mut self, campaign: &mut Coverage) {
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) fn count_shapes(&mut self, campaign: &mut Coverage) {
         campaign.add(&self.record.coverage);
         self.record.coverage.clone_from(campaign);
     }

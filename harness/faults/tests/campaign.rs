@@ -1,7 +1,7 @@
 //! Campaigns with several clusters. The tests choose the flaw of each run, and so play the part of the load.
 
-use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, SecondChance, shrink};
-use proofmark_faults::{Error, Plan, Run, Test, Watch};
+use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, shrink};
+use proofmark_faults::{Error, Plan, Run, SecondChance, Test, Watch};
 use proofmark_scenario::FaultKind;
 use std::convert::Infallible;
 use std::num::NonZero;

@@ -1,8 +1,7 @@
 //! Runs that are paced by events and checked as they go. Their plans would take hours at the pace of their times.
 
 use crate::stretch::run_until_stalled;
-use proofmark_faults::internal::SecondChance;
-use proofmark_faults::{Plan, Run, Test, Verdict, Watch};
+use proofmark_faults::{Plan, Run, SecondChance, Test, Verdict, Watch};
 use proofmark_history::{Operation, Outcome};
 use serde_json::{Value as Json, json};
 use std::cell::RefCell;

@@ -58,7 +58,6 @@ pub struct Fault {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failing_call: Option<u64>,
     /// The events that move its start and its end, in a test of processes.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Pace::is_default")]
     pub pace: Pace,
 }
@@ -100,7 +99,6 @@ impl Fault {
     }
 
     /// Returns the servers that it hits. For a fault of the network, these are the side with fewer servers.
-    #[doc(hidden)]
     pub fn victims(&self, servers: &[String]) -> Vec<&String> {
         let sides = [&self.hosts, &self.peers].map(|side| side.iter().filter(|it| servers.contains(it)).collect());
         sides.into_iter().filter(|side: &Vec<_>| !side.is_empty()).min_by_key(Vec::len).unwrap_or_default()
@@ -108,7 +106,6 @@ impl Fault {
 
     /// Returns whether it is a partition between servers in which none of them reaches both sides, or one that cuts the
     /// only server off.
-    #[doc(hidden)]
     pub fn isolates(&self, servers: &[String]) -> bool {
         self.kind.traits().group == Group::Partition
             && servers.iter().all(|server| self.hosts.contains(server) || self.peers.contains(server))
@@ -116,7 +113,6 @@ impl Fault {
     }
 
     /// Returns the moment that a crash waits for, if its step is one.
-    #[doc(hidden)]
     pub fn moment(&self) -> Option<Moment> {
         let all = [Moment::BeforeSync, Moment::AfterSync, Moment::BeforeRename, Moment::AfterRename];
         all.into_iter().find(|moment| self.kind == FaultKind::Crash && self.step == moment.step())

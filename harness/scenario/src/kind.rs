@@ -40,25 +40,23 @@ pub enum FaultKind {
     ClockJump,
     /// Clocks run 1 % fast.
     ClockDrift,
-    /// Processes take no steps, while their clocks run on. It is not among [`ALL`](Self::ALL).
+    /// Processes take no steps, while their clocks run on.
     Pause,
-    /// One datagram in three arrives twice. It is not among [`ALL`](Self::ALL).
+    /// One datagram in three arrives twice.
     Duplication,
-    /// Like a pause, but of clients. It is not among [`ALL`](Self::ALL).
+    /// Like a pause, but of clients.
     PauseClient,
-    /// A fault that the user has defined and named. It is not among [`ALL`](Self::ALL).
+    /// A fault that the user has defined and named.
     Command,
-    /// Processes are asked to stop, and restart at the end. It is not among [`ALL`](Self::ALL).
+    /// Processes are asked to stop, and restart at the end.
     GracefulStop,
-    /// Like a graceful stop, but the processes restart as another version. It is not among [`ALL`](Self::ALL).
+    /// Like a graceful stop, but the processes restart as another version.
     Upgrade,
-    /// Processes are killed, a file of theirs is damaged, and they restart at the end. It is not among
-    /// [`ALL`](Self::ALL).
+    /// Processes are killed, a file of theirs is damaged, and they restart at the end.
     Corruption,
-    /// Only the wall clock jumps, in either direction, and jumps back at the end. It is not among [`ALL`](Self::ALL).
+    /// Only the wall clock jumps, in either direction, and jumps back at the end.
     WallClockJump,
-    /// Each sync that a failing disk fails discards the writes that it covers. It has neither hosts nor a duration, and
-    /// is not among [`ALL`](Self::ALL).
+    /// Each sync that a failing disk fails discards the writes that it covers. It has neither hosts nor a duration.
     DiscardingSync,
 }
 
@@ -120,8 +118,8 @@ pub(crate) enum Amount {
 }
 
 impl FaultKind {
-    /// All kinds that the simulator for tokio programs can inject.
-    pub const ALL: &[Self] = &[
+    /// The kinds that the simulator for tokio programs injects by default.
+    pub const DEFAULT: &[Self] = &[
         Self::Crash,
         Self::Kill,
         Self::TornWrite,
@@ -180,7 +178,6 @@ impl FaultKind {
     }
 
     /// Returns whether processes are down during a fault of this kind.
-    #[doc(hidden)]
     pub fn restarts(self) -> bool {
         self.traits().group == Group::Restart
     }

@@ -38,9 +38,10 @@ mod shrink;
 mod traffic;
 pub mod workload;
 
-pub use fault::Fault;
+pub use fault::{Fault, Moment};
 pub use kind::FaultKind;
-pub use nemesis::{Aim, Nemesis};
+pub use nemesis::{Abilities, Aim, Nemesis};
+pub use pace::Pace;
 pub use plan::{Plan, PlanError};
 pub use rng::Rng;
 pub use traffic::Traffic;

@@ -35,7 +35,7 @@ pub struct Nemesis {
     pub servers: Vec<String>,
     /// Names of the clients, which only network faults and [`FaultKind::PauseClient`] affect.
     pub clients: Vec<String>,
-    /// The kinds to choose from. The default is [`FaultKind::ALL`].
+    /// The kinds to choose from. The default is [`FaultKind::DEFAULT`].
     pub kinds: Vec<FaultKind>,
     /// The longest timeout of the program. Most faults last from 1/32 of it to 4 times as long. The default is 1 s.
     pub timeout_ms: u64,
@@ -44,14 +44,8 @@ pub struct Nemesis {
     /// The user's own faults, each with its name and the servers that it can affect. Only [`rounds`](Self::rounds)
     /// use them, if the kinds include [`FaultKind::Command`].
     pub commands: Vec<(String, Vec<String>)>,
-    #[doc(hidden)]
+    /// The further things that the test can do with its faults.
     pub abilities: Abilities,
-    /// Whether the test's disks support the fields of version 5: `reordering`, `free_bytes` and `failing_call`.
-    #[doc(hidden)]
-    pub has_disk_model: bool,
-    /// Whether the test has observers that can back off, which needs version 6.
-    #[doc(hidden)]
-    pub has_observers: bool,
 }
 
 /// The further things that a test can do with its faults. By default it can do none.
@@ -72,6 +66,10 @@ pub struct Abilities {
     pub progress_ms: Option<u64>,
     /// Names of the commands that other faults may overlap.
     pub overlapping_commands: Vec<String>,
+    /// Whether its disks support a plan's `reordering`, `free_bytes` and `failing_call`.
+    pub has_disk_model: bool,
+    /// Whether it has observers that can back off.
+    pub has_observers: bool,
 }
 
 impl Nemesis {
@@ -80,13 +78,11 @@ impl Nemesis {
         Self {
             servers: servers.iter().map(ToString::to_string).collect(),
             clients: clients.iter().map(ToString::to_string).collect(),
-            kinds: FaultKind::ALL.to_vec(),
+            kinds: FaultKind::DEFAULT.to_vec(),
             timeout_ms: 1_000,
             duration_ms: 10_000,
             commands: Vec::new(),
             abilities: Abilities::default(),
-            has_disk_model: false,
-            has_observers: false,
         }
     }
 
@@ -152,10 +148,10 @@ impl Nemesis {
         // Each client of a process may have one server, and only one of those may accept writes.
         let writers = if self.abilities.runs_processes { self.servers.len() } else { 0 };
         plan.traffic = Traffic::draw(&plan, &self.clients, writers, self.timeout_ms, rng);
-        if self.has_observers && rng.chance(odds::BACKOFF) {
+        if self.abilities.has_observers && rng.chance(odds::BACKOFF) {
             plan.traffic.backoff_until_ms = duration_ms;
         }
-        if self.has_disk_model {
+        if self.abilities.has_disk_model {
             self.refine_disks(&mut plan);
         }
         plan

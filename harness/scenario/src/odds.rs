@@ -20,7 +20,6 @@ pub enum Odds {
 
 impl Rng {
     /// Returns true with a probability.
-    #[doc(hidden)]
     pub fn chance(&mut self, odds: Odds) -> bool {
         match odds {
             OneIn(times) => self.one_in(times),

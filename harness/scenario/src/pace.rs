@@ -41,13 +41,11 @@ impl Pace {
 
 impl Plan {
     /// Returns whether any fault follows events.
-    #[doc(hidden)]
     pub fn is_paced(&self) -> bool {
         self.faults.iter().any(|fault| !fault.pace.is_default())
     }
 
     /// Reduces the plan to the part before a time. That part has no deadlines, so a slower machine repeats all of it.
-    #[doc(hidden)]
     pub fn truncate(&mut self, end_ms: u64) {
         *self = self.ending_at(end_ms.min(self.duration_ms));
         for fault in &mut self.faults {

@@ -31,7 +31,6 @@ pub struct Plan {
     pub reordering: bool,
     /// Whether the simulator skips the milliseconds in which a host has nothing to do. That can change the order of
     /// tasks that wake at the same time.
-    #[doc(hidden)]
     pub skips_idle_time: bool,
 }
 
@@ -170,7 +169,6 @@ impl Plan {
     ///
     /// # Errors
     /// If one does.
-    #[doc(hidden)]
     pub fn validate_without_aims(&self) -> Result<(), PlanError> {
         if self.is_paced() {
             return Err(PlanError(
@@ -188,7 +186,6 @@ impl Plan {
     ///
     /// # Errors
     /// If it has one.
-    #[doc(hidden)]
     pub fn validate_without_disk_model(&self) -> Result<(), PlanError> {
         if self.needs_disk_model() {
             let fields = "`reordering`, `free_bytes` or `failing_call`";
@@ -217,7 +214,7 @@ impl Plan {
         self.reordering || self.faults.iter().any(|fault| fault.free_bytes.is_some() || fault.failing_call.is_some())
     }
 
-    /// Returns the first version of the format that can hold the plan, so that earlier programs read what they can.
+    /// Returns the first version of the format that can hold the plan. A file must state at least this one.
     fn version(&self) -> u64 {
         let of_fault =
             |fault: &Fault| fault.kind.traits().version.max(if fault.is_aimed() || fault.background { 2 } else { 1 });

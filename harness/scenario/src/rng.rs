@@ -34,7 +34,6 @@ impl Rng {
     }
 
     /// Returns true with a probability that is given in percent.
-    #[doc(hidden)]
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

@@ -13,10 +13,9 @@ mod report;
 mod tests;
 
 pub use crate::aliases::Aliases;
-pub use crate::fault::{ANY_STEP, Moment, describe};
+pub use crate::fault::{ANY_STEP, describe};
 pub use crate::kind::kind_name;
-pub use crate::nemesis::{Abilities, Coverage};
-pub use crate::pace::Pace;
+pub use crate::nemesis::Coverage;
 pub use crate::workload::selection::{Returns, is_update, returns};
 pub use failure::{Failure, Rule};
 pub use findings::{Ending, Evidence, Finding};

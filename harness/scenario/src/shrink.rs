@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn a_budget_shrinks_and_reordering_is_deleted_with_the_torn_writes() {
         let mut nemesis = Nemesis::new(&["a"], &["client"]);
-        nemesis.has_disk_model = true;
+        nemesis.abilities.has_disk_model = true;
         let has_budget = |plan: &Plan, bytes| plan.faults.iter().any(|fault| fault.free_bytes >= Some(bytes));
         let mut plan = (0..999).map(|seed| nemesis.plan(seed)).find(|it| it.reordering && has_budget(it, 999)).unwrap();
         plan.shrink(|plan| has_budget(plan, 100));

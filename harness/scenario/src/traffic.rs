@@ -22,7 +22,6 @@ pub struct Traffic {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bursts: Vec<[u64; 2]>,
     /// The time until which the simulator's observers rest longer if their server keeps refusing them.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "crate::fault::is_zero")]
     pub backoff_until_ms: u64,
 }
@@ -46,7 +45,6 @@ impl Traffic {
     }
 
     /// Returns the time until the next burst, which is 0 during one, or `None` if no burst follows.
-    #[doc(hidden)]
     pub fn until_burst(&self, now_ms: u64) -> Option<u64> {
         let next = self.bursts.partition_point(|&[_, end_ms]| end_ms <= now_ms);
         self.bursts.get(next).map(|[start_ms, _]| start_ms.saturating_sub(now_ms))

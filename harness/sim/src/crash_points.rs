@@ -98,7 +98,7 @@ mod timers;
 
 pub use coverage::Coverage;
 
-use crate::kernel::fs::disk::Durability;
+use crate::Durability;
 use faults::{Faults, KINDS};
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};

@@ -67,7 +67,8 @@ pub use api::{fs, net, signal};
 pub use campaign::cluster::{Cluster, Error, Reply};
 pub use campaign::report::{Report, Verdict};
 pub use campaign::simulation::Simulation;
-pub use kernel::fs::disk::Durability;
+#[doc(inline)]
+pub use proofmark_disk::Durability;
 pub use proofmark_history::{self as history, Value};
 pub use proofmark_monitors as monitors;
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};

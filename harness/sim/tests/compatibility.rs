@@ -1,4 +1,4 @@
-//! Programs that were written for release ee811736, which ran on turmoil and had no hooks.
+//! The surroundings on which a program can rely: the features of tokio, real files and the addresses of hosts.
 
 use crate::{TIMEOUT, add_idle_client, forever, plan};
 use proofmark_sim::{Report, Simulation, Verdict, fs, net};
@@ -19,7 +19,7 @@ fn run(start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -
 
 /// Asks cargo, since the other dependencies of these tests enable the features anyway.
 #[test]
-fn the_simulator_alone_enables_the_same_features_of_tokio() {
+fn the_simulator_alone_enables_the_features_of_tokio_that_tests_use() {
     let arguments = "tree --frozen -p proofmark-sim --no-default-features -e normal --depth 1 --prefix none -f {p},{f}";
     let output = Command::new(env!("CARGO")).args(arguments.split(' ')).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -70,22 +70,4 @@ fn the_first_host_keeps_its_address() {
         Ok(())
     });
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
-}
-
-#[test]
-fn a_call_of_turmoil_gets_the_upgrade_step_and_is_no_violation() {
-    let lookup = run(async || {
-        turmoil::lookup("a");
-        Ok(())
-    });
-    let elapsed = run(async || {
-        turmoil::elapsed();
-        Ok(())
-    });
-    let bind = run(async || turmoil::net::TcpListener::bind("0.0.0.0:1").await.map(drop));
-
-    for report in [lookup, elapsed, bind] {
-        assert!(report.verdict() == Verdict::Incomplete && report.rule().is_none(), "{report}");
-        assert!(report.to_string().contains("replace `turmoil::net` by `proofmark_sim::net`"), "{report}");
-    }
 }

@@ -110,7 +110,7 @@ fn simulation(bug: Option<Bug>) -> Simulation {
 fn the_correct_counter_survives_every_kind_of_fault() {
     let report = simulation(None).seeds(if env::var_os("PROOFMARK_DEEP").is_some() { 10_000 } else { 100 }).run();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
-    let idle: Vec<_> = FaultKind::ALL.iter().filter(|&&kind| report.fired(kind) == 0).collect();
+    let idle: Vec<_> = FaultKind::DEFAULT.iter().filter(|&&kind| report.fired(kind) == 0).collect();
     assert_eq!(idle, [&FaultKind::Loss]);
     assert!(report.to_string().contains("never fired: datagram loss"));
     assert_eq!(report.to_string().contains("`tokio_unstable` is not set"), !cfg!(tokio_unstable));

@@ -49,9 +49,9 @@ impl CrashStates {
         }
     }
 
-    /// Returns a state as the simulator draws it for plans of versions 1 to 4: a prefix of the names survives, and a
-    /// prefix of each write. `order` gets the lost names, and returns the files in the order of their draws.
-    pub fn former_simulator(
+    /// Returns a state as the simulator draws it for a plan without `reordering`: a prefix of the names survives, and
+    /// a prefix of each write. `order` gets the lost names, and returns the files in the order of their draws.
+    pub fn random_prefix_of_each_write(
         &self,
         below: &mut dyn FnMut(u64) -> u64,
         order: impl FnOnce(&[Stamp]) -> Vec<Id>,
@@ -74,9 +74,9 @@ impl CrashStates {
         self.settle(state)
     }
 
-    /// Returns a state as fault tests draw it for plans of versions 1 to 4: each file keeps its first changes, the
-    /// first sectors of the next one, and sometimes further sectors within that length.
-    pub fn former_faults(&self, below: &mut dyn FnMut(u64) -> u64) -> State {
+    /// Returns a state as fault tests draw it for a plan without `reordering`: each file keeps its first changes,
+    /// the first sectors of the next one, and sometimes further sectors within that length.
+    pub fn random_prefix_of_changes(&self, below: &mut dyn FnMut(u64) -> u64) -> State {
         let dice = &mut Dice(below);
         let mut state = self.nothing_lost();
         for (history, file) in iter::zip(&self.files, &mut state.files) {

@@ -131,7 +131,7 @@ fn shrinking_ends_with_nothing_lost() {
 
 /// Saved plans depend on each draw.
 #[test]
-fn the_former_distribution_of_the_simulator_replays_a_prefix_of_each_write() {
+fn without_reordering_the_simulator_keeps_a_prefix_of_each_write() {
     for seed in 0..seeds() {
         let rng = &mut Rng::with_seed(seed);
         let mut random_call = || match rng.u64(..6_000) {
@@ -142,7 +142,7 @@ fn the_former_distribution_of_the_simulator_replays_a_prefix_of_each_write() {
         let machine = after(BYTEWISE, 3_000, &calls);
         let states = machine.states();
         let mut same = rng.clone();
-        let state = states.former_simulator(&mut |end| same.u64(..end), |_| vec![A, A]);
+        let state = states.random_prefix_of_each_write(&mut |end| same.u64(..end), |_| vec![A, A]);
 
         let mut replay = after(BYTEWISE, 3_000, &[]);
         assert_eq!(rng.u64(..1), 0, "the number of surviving names");
@@ -168,8 +168,8 @@ fn the_former_distribution_of_the_simulator_replays_a_prefix_of_each_write() {
 /// Returns some states of each generator.
 fn sample(states: &CrashStates, rng: &mut Rng) -> Vec<State> {
     let below = &mut |end| rng.u64(..end);
-    let mut sample = vec![states.nothing_lost(), states.all_lost(), states.former_faults(below)];
-    sample.push(states.former_simulator(below, |_| (0..9).collect()));
+    let mut sample = vec![states.nothing_lost(), states.all_lost(), states.random_prefix_of_changes(below)];
+    sample.push(states.random_prefix_of_each_write(below, |_| (0..9).collect()));
     sample.extend(states.single_losses().chain(states.tears().take(10)));
     sample.extend(states.smaller(&states.random(below)));
     sample.extend((0..10).map(|_| states.random(below)));

@@ -5,8 +5,7 @@ use crate::machine::Machine;
 use crate::record::{Death, InjectedFault};
 use crate::verdict::seconds;
 use crate::{Error, lock};
-use proofmark_scenario::run::Moment;
-use proofmark_scenario::{Fault, FaultKind, Rng};
+use proofmark_scenario::{Fault, FaultKind, Moment, Rng};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 

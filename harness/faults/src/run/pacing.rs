@@ -3,7 +3,7 @@
 use super::{PATIENT_TIMEOUTS, Runner, Stop};
 use crate::clients::TICK;
 use crate::{Schedule, Step, lock};
-use proofmark_scenario::run::Pace;
+use proofmark_scenario::Pace;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Draws the fields of version 5, which say how disks crash, fill up and fail.
+//! Draws the fields of a plan that say how disks crash, fill up and fail.
 
 use super::Nemesis;
 use crate::{Fault, FaultKind, Plan, Rng, odds};
@@ -20,9 +20,8 @@ impl Nemesis {
     }
 
     /// Gives most full disks a budget, and lets some failing disks fail only one call.
-    #[doc(hidden)]
     pub fn refine_disk_fault(&self, fault: &mut Fault, rng: &mut Rng) {
-        if !self.has_disk_model {
+        if !self.abilities.has_disk_model {
             return;
         }
         match fault.kind {

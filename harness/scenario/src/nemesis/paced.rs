@@ -33,7 +33,6 @@ struct Draft<'a> {
 
 impl Nemesis {
     /// Returns a plan for a test of processes. It takes about `duration_ms` of real time, or else up to a round.
-    #[doc(hidden)]
     pub fn paced(&self, seed: u64, duration_ms: Option<u64>) -> Plan {
         let nemesis = Self { duration_ms: duration_ms.unwrap_or(LONGEST_MS), ..self.bounded() };
         let round = nemesis.round(seed);

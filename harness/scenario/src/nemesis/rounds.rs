@@ -28,7 +28,6 @@ impl Nemesis {
     }
 
     /// Returns one of the [`rounds`](Self::rounds) with all its episodes. The duration is only an upper bound.
-    #[doc(hidden)]
     pub fn round(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[ROUNDS]);
         let mut faults = Vec::new();

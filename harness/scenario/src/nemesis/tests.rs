@@ -17,7 +17,6 @@ pub(super) fn processes(servers: usize) -> Nemesis {
     let mut nemesis = simulator(servers);
     nemesis.kinds.extend([Pause, PauseClient, Command, GracefulStop, Upgrade, Corruption, WallClockJump]);
     nemesis.commands = ["promote", "leave"].map(|name| (name.to_owned(), vec!["a".to_owned()])).into();
-    nemesis.has_disk_model = true;
     nemesis.abilities = Abilities {
         knows_leader: true,
         sees_steps: true,
@@ -25,6 +24,8 @@ pub(super) fn processes(servers: usize) -> Nemesis {
         has_locks: true,
         progress_ms: Some(5_000),
         overlapping_commands: vec!["leave".to_owned()],
+        has_disk_model: true,
+        has_observers: false,
     };
     nemesis.duration_ms = 3_600_000;
     nemesis
@@ -72,7 +73,7 @@ fn every_plan_is_valid_whatever_the_hosts_kinds_and_times() {
         nemesis.timeout_ms = *rng.pick(&[0, 1, 10, 1_000, 3_600_000, u64::MAX]).unwrap();
         nemesis.duration_ms = (nemesis.timeout_ms.saturating_mul(rng.below(300)) / 10).clamp(1, 86_400_000);
         if rng.one_in(2) {
-            nemesis.abilities = Abilities::default();
+            nemesis.abilities = Abilities { has_disk_model: true, ..Abilities::default() };
         }
         let seed = if rng.one_in(4) { u64::MAX - seed } else { seed };
         for plan in [nemesis.plan(seed), nemesis.rounds(seed), nemesis.round(seed)] {
@@ -101,7 +102,7 @@ fn a_seed_decides_its_plan_which_has_faults_and_needs_no_abilities() {
 fn each_kind_is_in_a_quarter_of_the_plans_or_more_with_short_and_long_faults() {
     let nemesis = simulator(3);
     let plans: Vec<_> = (0..400).map(|seed| nemesis.plan(seed)).collect();
-    for &kind in FaultKind::ALL {
+    for &kind in FaultKind::DEFAULT {
         let with = plans.iter().filter(|plan| plan.faults.iter().any(|fault| fault.kind == kind)).count();
         assert!((100..340).contains(&with), "{kind}: {with}");
         let faults = plans.iter().flat_map(|plan| &plan.faults).filter(|fault| fault.kind == kind);
@@ -115,7 +116,7 @@ fn each_kind_is_in_a_quarter_of_the_plans_or_more_with_short_and_long_faults() {
 fn the_disk_model_adds_the_fields_of_version_5_and_changes_nothing_else() {
     let without = simulator(3);
     let mut with = simulator(3);
-    with.has_disk_model = true;
+    with.abilities.has_disk_model = true;
 
     let plans: Vec<_> = (0..200).map(|seed| with.plan(seed)).collect();
     assert!((160..195).contains(&plans.iter().filter(|plan| plan.reordering).count()));
@@ -128,10 +129,10 @@ fn the_disk_model_adds_the_fields_of_version_5_and_changes_nothing_else() {
         timed.map(|fault| Fault { free_bytes: None, failing_call: None, ..fault }).collect()
     };
     for plan in plans {
-        let former = without.plan(plan.seed);
-        assert_eq!(former.validate_without_disk_model(), Ok(()));
+        let plain = without.plan(plan.seed);
+        assert_eq!(plain.validate_without_disk_model(), Ok(()));
         assert_eq!(plan.reordering, plan.has(FaultKind::TornWrite));
-        assert_eq!(timed_faults(plan), timed_faults(former));
+        assert_eq!(timed_faults(plan), timed_faults(plain));
     }
 }
 

@@ -9,7 +9,6 @@ impl Nemesis {
     ///
     /// It has a random subset of the kinds, since a fault that is always present hides other bugs (Groce et al., *Swarm
     /// Testing*, ISSTA 2012).
-    #[doc(hidden)]
     pub fn unstructured(&self, seed: u64) -> Plan {
         let mut rng = Rng::of(seed, &[]);
         let mut kinds: Vec<_> = self.kinds.iter().copied().filter(|_| rng.chance(odds::ENABLED_KIND)).collect();

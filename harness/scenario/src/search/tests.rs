@@ -28,7 +28,7 @@ fn the_lowest_result_is_found_with_any_number_of_threads() {
 #[test]
 fn variations_of_variations_are_valid_and_have_only_the_allowed_kinds() {
     for (servers, duration_ms) in [(1, 200), (2, 1), (2, 200), (3, 30), (5, 200)] {
-        for kinds in [FaultKind::ALL, &[FaultKind::Reset], &[FaultKind::Partition], &[]] {
+        for kinds in [FaultKind::DEFAULT, &[FaultKind::Reset], &[FaultKind::Partition], &[]] {
             let hosts = Nemesis::new(&["a", "b", "c", "d", "e"][..servers], &["client"]);
             let nemesis = Nemesis { kinds: kinds.to_vec(), timeout_ms: 20, duration_ms, ..hosts };
             let mut corpus = Corpus::default();

@@ -1,12 +1,13 @@
 //! The settings of a test, and the ways to run, repeat and shrink a plan.
 
+use crate::Durability;
 use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
 use crate::campaign::{statics, test};
 use crate::kernel::fence::TestFence;
-use crate::kernel::fs::disk::{DEFAULT_SETTINGS, Durability};
+use crate::kernel::fs::disk::DEFAULT_SETTINGS;
 use crate::kernel::world::Options;
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::{self, Pace};
@@ -74,7 +75,7 @@ impl Simulation {
             variations: None,
             keeps_going: false,
             shrinks: true,
-            kinds: FaultKind::ALL.to_vec(),
+            kinds: FaultKind::DEFAULT.to_vec(),
             excluded: Vec::new(),
             listed: Vec::new(),
             replaced: Vec::new(),
@@ -204,7 +205,7 @@ impl Simulation {
         self
     }
 
-    /// Allows only these kinds of fault, in place of any earlier choice. The default is [`FaultKind::ALL`].
+    /// Allows only these kinds of fault, in place of any earlier choice. The default is [`FaultKind::DEFAULT`].
     ///
     /// # Panics
     /// If a kind is neither among those, nor one that [`all_faults`](Self::all_faults) adds.
@@ -243,7 +244,7 @@ impl Simulation {
 
     /// Sets the rules for the changes that a crash may lose. The default is [`Durability::Strict`].
     pub fn durability(mut self, durability: Durability) -> Self {
-        self.disk.durability = durability.in_model();
+        self.disk.durability = durability;
         self
     }
 
@@ -487,10 +488,10 @@ impl Simulation {
         let mut nemesis = Nemesis::new(&cluster.server_names, &cluster.client_names);
         nemesis.kinds.clone_from(&self.kinds);
         nemesis.abilities.knows_leader = true;
-        nemesis.has_disk_model = true;
+        nemesis.abilities.has_disk_model = true;
         nemesis.timeout_ms = self.timeout_ms;
         nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
-        nemesis.has_observers = cluster.observer_counts().count() > 0;
+        nemesis.abilities.has_observers = cluster.observer_counts().count() > 0;
         nemesis
     }
 
@@ -570,7 +571,7 @@ impl Simulation {
 /// Returns the kinds of fault that the simulator can inject.
 fn all_kinds() -> Vec<FaultKind> {
     use FaultKind::{DiscardingSync, GracefulStop, Pause, WallClockJump};
-    [FaultKind::ALL, &[Pause, GracefulStop, WallClockJump, DiscardingSync]].concat()
+    [FaultKind::DEFAULT, &[Pause, GracefulStop, WallClockJump, DiscardingSync]].concat()
 }
 
 #[track_caller]

@@ -144,10 +144,6 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
         if ["block_in_place", "from within a runtime"].iter().any(|text| failure.explanation[0].contains(text)) {
             failure.explanation.push(NEEDS_RUNTIME.to_owned());
         }
-        if may_be_of_turmoil(&failure) {
-            let text = format!("{}. {NO_TURMOIL}", failure.explanation[0]);
-            world::with(|world| _ = world.shared.escape.set(text));
-        }
         return Err(failure);
     }
     result.unwrap_or_else(|_| {
@@ -175,12 +171,6 @@ pub(crate) fn replace_panic(panic: Option<Panic>) -> Option<Panic> {
 /// Returns whether the function in [`catch`] has seen a panic, and should return.
 pub(crate) fn has_panicked() -> bool {
     FIRST_PANIC.try_with(|panic| panic.borrow().is_some()).unwrap_or(true)
-}
-
-/// Returns whether a panic is one that turmoil's functions raise outside of its own simulation. Most come from
-/// scoped-tls, which does not name its caller.
-fn may_be_of_turmoil(panic: &Failure) -> bool {
-    panic.origin.contains("/turmoil-0.") || panic.explanation[0].contains("cannot access a scoped thread local")
 }
 
 /// Makes sure that the panics of hosts are recorded.
@@ -217,8 +207,5 @@ const AFTER_DISK_ERROR: &str = "Its disk had reported an error. If the program i
                                 from the server's function, or exclude `FailingDisk` and `FullDisk`.";
 const NEEDS_RUNTIME: &str = "A host's runtime has one thread. Call a program that needs its own runtime in \
                              `spawn_blocking`, and let it start that there.";
-const NO_TURMOIL: &str = "A library was called outside of its own runtime. If it is turmoil, which the simulator does \
-                          not support, replace `turmoil::net` by `proofmark_sim::net`, `turmoil::lookup` by \
-                          `proofmark_sim::net::lookup_host`, and `turmoil::elapsed` by `proofmark_sim::now`.";
 /// That of a main thread on Linux. Unoptimised futures need much.
 const STACK_BYTES: usize = 8 << 20;

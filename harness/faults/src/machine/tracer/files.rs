@@ -12,7 +12,7 @@ use crate::machine::names::Entry;
 use nix::libc;
 use proofmark_disk::{Id, Stamp};
 use proofmark_ptrace::Thread;
-use proofmark_scenario::run::Moment;
+use proofmark_scenario::Moment;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};

@@ -16,7 +16,7 @@ use super::contents::Contents;
 use super::real::Underlay;
 use crate::kernel::clock;
 use mirrors::{Mirror, Store};
-use proofmark_disk::{Before, Settings, Stamp};
+use proofmark_disk::{Before, Durability, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
@@ -26,17 +26,6 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use unwritten::Unwritten;
-
-/// The rules for the changes that are durable without a sync of their own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Durability {
-    /// Contents are durable after a sync of their file, and names after a sync of their directory, as POSIX promises.
-    Strict,
-    /// The rules of ext4 with its default options. A sync that commits the journal makes all earlier directory
-    /// operations durable, and the kernel writes old changes back.
-    Ext4,
-}
 
 pub(crate) struct Disk {
     model: proofmark_disk::Disk,
@@ -348,15 +337,6 @@ impl Default for Disk {
     }
 }
 
-impl Durability {
-    pub(crate) fn in_model(self) -> proofmark_disk::Durability {
-        match self {
-            Self::Strict => proofmark_disk::Durability::Strict,
-            Self::Ext4 => proofmark_disk::Durability::Ext4,
-        }
-    }
-}
-
 impl Inode {
     pub(crate) fn is_directory(self) -> bool {
         self.is_directory
@@ -372,8 +352,7 @@ impl Inode {
     }
 }
 
-pub(crate) const DEFAULT_SETTINGS: Settings =
-    Settings { durability: proofmark_disk::Durability::Strict, atomic_sectors: false };
+pub(crate) const DEFAULT_SETTINGS: Settings = Settings { durability: Durability::Strict, atomic_sectors: false };
 pub(super) const ROOT: Inode = Inode { number: 0, is_directory: true };
 /// Files are kept in memory.
 pub(super) const LONGEST_FILE: u64 = 1 << 30;

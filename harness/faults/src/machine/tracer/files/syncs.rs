@@ -6,7 +6,7 @@ use crate::machine::file::id_of;
 use nix::libc;
 use nix::sys::statfs::{BTRFS_SUPER_MAGIC, OVERLAYFS_SUPER_MAGIC, statfs};
 use proofmark_disk::Id;
-use proofmark_scenario::run::Moment;
+use proofmark_scenario::Moment;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

@@ -85,7 +85,7 @@ impl Disk {
 
     /// Draws the state of a torn crash in a plan without `reordering`. Saved plans depend on the order of the files.
     pub(crate) fn draw_without_reordering(&self, states: &CrashStates, rng: &mut Rng) -> State {
-        states.former_simulator(&mut |end| rng.below(end), |lost_names| {
+        states.random_prefix_of_each_write(&mut |end| rng.below(end), |lost_names| {
             let mut disk = self.fork();
             disk.undo_names(lost_names);
             disk.entries.values().map(|inode| inode.number).collect()
