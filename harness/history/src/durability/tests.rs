@@ -50,7 +50,8 @@ fn a_final_read_may_not_be_stale_at_any_level() {
                 .unwrap()
             });
             assert_eq!(first_name(&marked), if is_lost { "lost-write" } else { "" }, "{level:?}: {events}");
-            assert_eq!(unmarked.anomalies.is_empty(), !is_lost || level != Consistency::StrictSerializable, "{events}");
+            let follows_real_time = level.implies(Consistency::StrongSnapshotIsolation);
+            assert_eq!(unmarked.anomalies.is_empty(), !is_lost || !follows_real_time, "{events}");
         }
     }
 }
