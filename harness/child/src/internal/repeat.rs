@@ -106,9 +106,13 @@ pub fn report_for(test: Option<String>) {
     ADOPTED.set(test);
 }
 
-/// Returns a text as one word of a shell's command.
+/// Returns a text as one word of a shell's command. shlex would exceed the limit on the crates of a user's test.
 fn quote(text: &str) -> String {
-    shlex::Quoter::new().allow_nul(true).quote(text).expect("shlex refuses only NUL").into_owned()
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-./:,+@".contains(c);
+    if !text.is_empty() && text.chars().all(is_plain) {
+        return text.to_owned();
+    }
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// Returns the options of Cargo that select this test executable, which is `PROFILE/deps/TARGET-HASH`.

@@ -2,7 +2,7 @@
 
 use proofmark_core::Wait;
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{Rng, SeedableRng};
+use rand_chacha::rand_core::{RngCore, SeedableRng};
 use std::time::Duration;
 
 /// A source of draws, all of them decided by a seed: the same on every machine, and with every version of this crate
