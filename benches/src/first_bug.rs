@@ -1,6 +1,6 @@
 //! The time to the first counterexample.
 
-use proofmark_check::{Options, Settings, check_with, memory};
+use proofmark_check::{Options, check, memory};
 use proofmark_vocabulary::Plain;
 use stateright::{Checker, Model, Property};
 use std::sync::Arc;
@@ -46,15 +46,18 @@ impl Bug {
     /// # Panics
     /// If it misses the bug.
     pub fn seconds_of_test(self) -> f64 {
-        let options = Options { threads: 1, fail_fast: true, memory: memory::safe_share(), ..Options::default() };
-        let mut settings = Settings::from(options);
-        settings.is_test = true;
-        settings.chooses_search = true;
-        settings.is_optimised = true;
+        let options = Options {
+            threads: 1,
+            fail_fast: true,
+            memory: memory::safe_share(),
+            is_test: true,
+            chooses_search: true,
+            is_optimised: true,
+            ..Options::default()
+        };
 
         let started = Instant::now();
-        let checked = check_with(&Arc::new(Plain(self.model())), &|_| true, &settings, &());
-        let (outcome, _) = checked.expect("the settings fit");
+        let outcome = check(&Arc::new(Plain(self.model())), |_| true, &options, &()).expect("the options fit");
         assert!(outcome.properties[0].counterexample().is_some(), "the search has ended at {:?}", outcome.cut);
         started.elapsed().as_secs_f64()
     }

@@ -17,10 +17,10 @@ mod view;
 
 use crate::check::check_as;
 use crate::collections::compact;
-use crate::control::{Options, Settings, Watch};
+use crate::control::{Options, Watch};
 use crate::large::{self, Part, Plan};
 use crate::model::AnyModel;
-use crate::results::{Comparison, Outcome};
+use crate::results::Outcome;
 use digest::Scope;
 use foldhash::quality::FixedState;
 use packed::Packed;
@@ -141,21 +141,21 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
     }
 }
 
-/// Checks an actor model like [`check_with`](crate::check_with), and with the same results.
+/// Checks an actor model like [`check`](crate::check()), and with the same results.
 ///
 /// # Panics
 /// If the model panics.
 ///
 /// # Errors
-/// If the settings do not fit the model.
-pub fn check_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+/// If the options do not fit the model.
+pub fn check<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
     actors: &Arc<Actors<A, C, H>>,
-    selected: &dyn Fn(&str) -> bool,
-    settings: &Settings,
+    selected: impl Fn(&str) -> bool,
+    options: &Options,
     watch: &dyn Watch,
-) -> Result<(Outcome, Comparison), String> {
+) -> Result<Outcome, String> {
     let (packed, any) = pack(actors, Scope::Process);
-    check_as(&packed, &any, selected, settings, watch)
+    check_as(&packed, &any, &selected, options, watch)
 }
 
 /// Searches an actor model like [`large::search`], and with the same results.

@@ -5,7 +5,7 @@ mod depth_first;
 mod probes;
 
 use crate::collections::distinct::index::MOST_ALIKE;
-use crate::control::{Engine, Options, Settings, Watch};
+use crate::control::{Engine, Options, Watch};
 use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel, Query};
@@ -44,32 +44,7 @@ pub fn check<D: Describe>(
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    with_default_settings(options, &|settings| check_with(model, &selected, settings, watch))
-}
-
-/// The part of [`check`] that is compiled once for all models.
-fn with_default_settings(options: &Options, check: &dyn Fn(&Settings) -> Checked) -> Result<Outcome, String> {
-    check(&options.clone().into()).map(|(outcome, _)| outcome)
-}
-
-type Checked = Result<(Outcome, Comparison), String>;
-
-/// Checks like [`check`] with all settings, and also returns how states were told apart.
-///
-/// If [`Comparison::unresolved`] has a reason, the outcome is cut by [`Cut::States`].
-///
-/// # Panics
-/// As `check` does.
-///
-/// # Errors
-/// The same as for `check`.
-pub fn check_with<D: Describe>(
-    model: &Arc<D>,
-    selected: &dyn Fn(&str) -> bool,
-    settings: &Settings,
-    watch: &dyn Watch,
-) -> Result<(Outcome, Comparison), String> {
-    check_as(model, &AnyModel::new(Arc::clone(model)), selected, settings, watch)
+    check_as(model, &AnyModel::new(Arc::clone(model)), &selected, options, watch)
 }
 
 /// Checks a model that is given with its type and without.
@@ -80,12 +55,12 @@ pub fn check_as<D: Describe>(
     model: &Arc<D>,
     any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
-    settings: &Settings,
+    options: &Options,
     watch: &dyn Watch,
-) -> Result<(Outcome, Comparison), String> {
+) -> Result<Outcome, String> {
     // The oracle must not depend on the packing.
-    let any = if settings.options.engine == Engine::Stateright { any.original() } else { any };
-    check_any(any, selected, settings, watch, &|search| with_stepper(model.as_ref(), any.query(), selected, search))
+    let any = if options.engine == Engine::Stateright { any.original() } else { any };
+    check_any(any, selected, options, watch, &|search| with_stepper(model.as_ref(), any.query(), selected, search))
 }
 
 /// Runs one search of our own engine with a new stepper, whose refinements have counted no steps.
@@ -97,140 +72,121 @@ type Search<'a, T = ()> = dyn FnMut(&dyn AnyStepper, &[GraphClaim]) -> T + 'a;
 fn check_any(
     any: &AnyModel,
     selected: &dyn Fn(&str) -> bool,
-    settings: &Settings,
+    options: &Options,
     watch: &dyn Watch,
     native: &Native<'_>,
-) -> Result<(Outcome, Comparison), String> {
+) -> Result<Outcome, String> {
     let claims = Arc::new(Claims::new(any, selected));
     claims.refuse_duplicate_names()?;
     let started = Instant::now();
-    let search = |settings: &Settings| Check { any, claims: &claims, settings, watch, started, native }.run();
-    if !settings.options.symmetry {
-        return search(settings);
+    let search = |options: &Options| Check { any, claims: &claims, options, watch, started, native }.run();
+    if !options.symmetry {
+        return search(options);
     }
     symmetry::refuse_unsound(any, &claims)?;
-    let (outcome, comparison) = search(settings)?;
+    let outcome = search(options)?;
     // A violation is real in any case, so only a search that may pass relies on the symmetry.
     let is_at_limit = matches!(outcome.cut, Some(Cut::Depth(_) | Cut::States(_)));
     let has_bound = any.query().is_some_and(|query| query.accepts_depth || query.accepts_states);
     let may_pass = outcome.cut.is_none() || is_at_limit && has_bound;
     if !may_pass {
-        return Ok((outcome, comparison));
+        return Ok(outcome);
     }
     let asymmetry = symmetry::find_asymmetry(any, &claims, watch);
     if asymmetry.is_none() && !watch.interrupted() {
-        return Ok((outcome, comparison));
+        return Ok(outcome);
     }
-    let unreduced = Settings { options: Options { symmetry: false, ..settings.options.clone() }, ..*settings };
-    search(&unreduced).map(|(outcome, comparison)| (outcome, Comparison { asymmetry, ..comparison }))
+    let mut unreduced = search(&Options { symmetry: false, ..options.clone() })?;
+    unreduced.comparison.asymmetry = asymmetry;
+    Ok(unreduced)
 }
 
 /// The inputs of the searches for one outcome.
 struct Check<'a> {
     any: &'a AnyModel,
     claims: &'a Arc<Claims<AnyModel>>,
-    settings: &'a Settings,
+    options: &'a Options,
     watch: &'a dyn Watch,
     started: Instant,
     native: &'a Native<'a>,
 }
 
-/// Results of the searches so far that their outcomes have no fields for.
-#[derive(Default)]
-struct Record {
-    /// That of the last search with an outcome.
-    comparison: Comparison,
-    /// The reason why a depth-first search was abandoned.
-    lead: Option<Lead>,
-}
+/// The reason why a depth-first search was abandoned, if one was.
+type Abandoned = RefCell<Option<Lead>>;
 
 impl Check<'_> {
-    fn run(&self) -> Result<(Outcome, Comparison), String> {
-        let possible = depth_first::choose(self.any, self.settings, self.claims);
-        let record = RefCell::new(Record::default());
-        let mut result = self.keep_states_apart(&record)?;
-        if self.settings.depth_first {
-            result.1.traversal = possible;
+    fn run(&self) -> Result<Outcome, String> {
+        let possible = depth_first::choose(self.any, self.options, self.claims);
+        let abandoned = Abandoned::default();
+        let mut outcome = self.keep_states_apart(&abandoned)?;
+        if self.options.depth_first {
+            outcome.traversal = possible;
         }
-        let would_gain = self.any.has_heap_states() && result.1.compared == Compared::Sample;
+        let would_gain = self.any.has_heap_states() && outcome.comparison.compared == Compared::Sample;
         let may_need_paths =
-            result.0.properties.iter().flat_map(|property| &property.witnessed).any(|(name, _)| *name == LEFT);
-        result.1.favours_depth_first =
-            would_gain && !may_need_paths && possible == Traversal::DepthFirst && !self.settings.depth_first;
-        if let Some(lead) = record.into_inner().lead {
-            depth_first::complete(self.any, self.claims, lead, &mut result);
+            outcome.properties.iter().flat_map(|property| &property.witnessed).any(|(name, _)| *name == LEFT);
+        outcome.favours_depth_first =
+            would_gain && !may_need_paths && possible == Traversal::DepthFirst && !self.options.depth_first;
+        if let Some(lead) = abandoned.into_inner() {
+            depth_first::complete(self.any, self.claims, lead, &mut outcome);
             // Nobody has asked for another search, so the breadth-first one needs no explanation.
-            if !self.settings.depth_first && result.1.traversal != Traversal::DepthFirstCounterexample {
-                result.1.traversal = Traversal::BreadthFirst;
+            if !self.options.depth_first && outcome.traversal != Traversal::DepthFirstCounterexample {
+                outcome.traversal = Traversal::BreadthFirst;
             }
         }
-        Ok(result)
+        Ok(outcome)
     }
 
     /// Searches by fingerprints, and again with whole states if that turns out to be necessary.
-    fn keep_states_apart(&self, record: &RefCell<Record>) -> Result<(Outcome, Comparison), String> {
-        let Settings { options, exact, .. } = self.settings;
+    fn keep_states_apart(&self, abandoned: &Abandoned) -> Result<Outcome, String> {
+        let Options { engine, exact, .. } = *self.options;
         let hash_omits = self.any.hash_omits().filter(|_| !exact);
         if let Some(omitted) = hash_omits {
             refuse_omission(omitted, self.claims)?;
         }
-        let last = || std::mem::take(&mut record.borrow_mut().comparison);
-        let exactly = |known| {
-            let ended = search_exactly(&|table, watch| self.search(Some(table), watch, record), known, self.watch);
-            ended.map(|(outcome, comparison)| (outcome, Comparison { undecided: last().undecided, ..comparison }))
-        };
+        let search = |table: &Arc<Table>, watch: &dyn Watch| self.search(Some(table), watch, abandoned);
+        let exactly = |known| search_exactly(&search, known, self.watch);
         // Stateright's search has no levels to sample, so it compares all states.
-        if *exact || options.engine == Engine::Stateright && hash_omits.is_none() {
+        if exact || engine == Engine::Stateright && hash_omits.is_none() {
             return exactly(None);
         }
-        match self.search(None, self.watch, record)? {
-            Ok(outcome) => Ok((outcome, Comparison { hash_omits, ..last() })),
+        match self.search(None, self.watch, abandoned)? {
+            Ok(outcome) => Ok(Outcome { comparison: Comparison { hash_omits, ..outcome.comparison }, ..outcome }),
             Err(Merged::Certainly(collision)) => exactly(Some(collision)),
             Err(Merged::Perhaps(unsteady)) => {
-                let (outcome, comparison) = exactly(None)?;
-                if comparison.collision.is_none() && outcome.cut.is_none() {
+                let outcome = exactly(None)?;
+                if outcome.comparison.collision.is_none() && outcome.cut.is_none() {
                     unsteady.give_up();
                 }
-                Ok((outcome, comparison))
+                Ok(outcome)
             }
         }
     }
 
     /// Searches with the fingerprints of a table, or else with those of `Hash`.
-    fn search(
-        &self,
-        table: Option<&Arc<Table>>,
-        watch: &dyn Watch,
-        record: &RefCell<Record>,
-    ) -> Result<Steady, String> {
-        let Self { any, claims, started, .. } = *self;
-        let options = &self.settings.options;
+    fn search(&self, table: Option<&Arc<Table>>, watch: &dyn Watch, abandoned: &Abandoned) -> Result<Steady, String> {
+        let Self { any, claims, options, started, .. } = *self;
         if options.engine == Engine::Stateright {
             return oracle::check(any, table, claims, options, watch);
         }
         let key = table.map_or(Key::Hash, |table| Key::Exact(table));
         let begin = |order| {
             let mut search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
-            search.share = self.settings.shares_memory.then(Share::new);
+            search.share = self.options.shares_memory.then(Share::new);
             search
         };
-        let remember = |(outcome, comparison)| {
-            record.borrow_mut().comparison = comparison;
-            outcome
-        };
-        let is_possible = depth_first::choose(any, self.settings, claims) == Traversal::DepthFirst;
-        if self.settings.depth_first && is_possible && record.borrow().lead.is_none() {
+        let is_possible = depth_first::choose(any, self.options, claims) == Traversal::DepthFirst;
+        if self.options.depth_first && is_possible && abandoned.borrow().is_none() {
             match self.once(&mut |stepper, of_graph| depth_first::descend(stepper, of_graph, begin(Order::Listed))) {
-                Ok(Err(lead)) => record.borrow_mut().lead = Some(lead),
-                Ok(Ok(result)) => return Ok(Ok(remember(result))),
+                Ok(Err(lead)) => *abandoned.borrow_mut() = Some(lead),
+                Ok(Ok(outcome)) => return Ok(Ok(outcome)),
                 Err(failed) => return failed.end_search(),
             }
         }
         in_any_order(&|order, observed| {
             self.once(&mut |stepper, of_graph| {
-                self.explore_and_judge(stepper, of_graph, begin(order), observed, record)
+                self.explore_and_judge(stepper, of_graph, begin(order), observed, abandoned)
             })
-            .map(remember)
         })
     }
 
@@ -241,25 +197,25 @@ impl Check<'_> {
         of_graph: &[GraphClaim],
         mut search: SearchState<'_>,
         observed: &mut Observed,
-        record: &RefCell<Record>,
-    ) -> Result<(Outcome, Comparison), Failed> {
-        if self.settings.is_test {
+        abandoned: &Abandoned,
+    ) -> Result<Outcome, Failed> {
+        if self.options.is_test {
             search.sample.begin_census(self.any);
         }
-        let judged_early = if self.settings.is_test && self.settings.options.fail_fast { of_graph } else { &[] };
+        let judged_early = if self.options.is_test && self.options.fail_fast { of_graph } else { &[] };
         // An exact search keeps all states, so the order saves little.
         let races = self.may_choose() && matches!(search.key, Key::Hash);
         let mut breadth = BreadthFirst::new(stepper, search, judged_early)?;
-        let has_violation = matches!(record.borrow().lead, Some(Lead::Violation { .. }));
+        let has_violation = matches!(*abandoned.borrow(), Some(Lead::Violation { .. }));
         let winner = if races {
-            self.race(&mut breadth, stepper, record)
-        } else if has_violation && self.settings.is_test && self.settings.options.tolerated.is_empty() {
+            self.race(&mut breadth, stepper, abandoned)
+        } else if has_violation && self.options.is_test && self.options.tolerated.is_empty() {
             self.seek_shortest(&mut breadth, self.started.elapsed())
         } else {
             breadth.run().map(Winner::BreadthFirst)
         };
         let ended = match winner {
-            Ok(Winner::DepthFirst(result)) => return Ok(*result),
+            Ok(Winner::DepthFirst(outcome)) => return Ok(*outcome),
             Ok(Winner::BreadthFirst(cut)) => Ok(cut),
             Err(failed) => Err(failed),
         };
@@ -267,7 +223,7 @@ impl Check<'_> {
         let (mut search, ended) = breadth.finish(ended);
         *observed = search.observed();
         let cut = ended?;
-        if !self.settings.is_test && matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
+        if !self.options.is_test && matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
             let parents = search.explored;
             complete_sample(&mut search, parents)?;
         }
@@ -286,11 +242,7 @@ impl Check<'_> {
 type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> + 'a;
 
 /// Searches with a table of all states. `known` is the collision that an earlier search has found.
-fn search_exactly(
-    search: &WithTable<'_>,
-    known: Option<Collision>,
-    watch: &dyn Watch,
-) -> Result<(Outcome, Comparison), String> {
+fn search_exactly(search: &WithTable<'_>, known: Option<Collision>, watch: &dyn Watch) -> Result<Outcome, String> {
     let mut table = Arc::new(Table::new(true));
     let mut ended = search(&table, &WhileUsable { table: &table, watch })?;
     if table.may_have_duplicates() {
@@ -309,7 +261,8 @@ fn search_exactly(
         )
     });
     let collision = known.or_else(|| table.collision());
-    Ok((outcome, Comparison { compared: Compared::All, collision, unresolved, ..Comparison::default() }))
+    outcome.comparison = Comparison { compared: Compared::All, collision, unresolved, ..Comparison::default() };
+    Ok(outcome)
 }
 
 /// Refuses liveness properties of a model whose `Hash` omits variables: a loop of its search need not be a behaviour.

@@ -20,7 +20,7 @@ mod worker;
 use crate::control::{Engine, Options, Watch};
 use crate::identity::Key;
 use crate::model::{AnyModel, Claims, OrderedModel};
-use crate::results::{Comparison, Outcome};
+use crate::results::Outcome;
 use crate::search::{Merged, PARTITIONS, SearchState, in_any_order, symmetry};
 use coordinator::Coordinator;
 use proofmark_vocabulary::Describe;
@@ -99,12 +99,11 @@ pub enum Part {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Searched {
-    /// Counts and findings. Its time includes that of the runs before a checkpoint.
+    /// Counts and findings. Its time includes that of the runs before a checkpoint. After a collision, the `Debug` text
+    /// of states is part of their fingerprints.
     pub outcome: Outcome,
-    /// The failure that ended the search, if one did. [`Outcome::cut`] has no variant for it, and says `Interrupted`.
+    /// The failure that ended the search, if one did. [`Outcome::cut`] then says `Interrupted`.
     pub failure: Option<Failure>,
-    /// The method by which states were compared. After a collision, their `Debug` text is part of their fingerprints.
-    pub comparison: Comparison,
     /// Memory, disk and network use.
     pub resources: Resources,
     /// Number of distinct states in the last checkpoint.
@@ -209,6 +208,9 @@ fn refuse_unfit(
     claims.refuse_duplicate_names()?;
     if options.engine != Engine::Native {
         return Err("only the native engine can use a disk or several processes".to_owned());
+    }
+    if options.exact {
+        return Err("an exact search keeps all states in the memory of one process".to_owned());
     }
     if processes > MOST_PROCESSES {
         return Err(format!("a search can have at most {MOST_PROCESSES} processes"));

@@ -2,11 +2,11 @@
 //!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
-//! every run and with any number of threads. With [`Settings::depth_first`], a faster search without an order comes
+//! every run and with any number of threads. With [`Options::depth_first`], a faster search without an order comes
 //! first. In a test, both searches take turns, and a violation beyond the first 65,536 states may get a longer
 //! counterexample. See `docs/internals/search.md` for the invariants.
 //!
-//! Start with [`check()`] or [`check_with`], their [`Settings`] and their [`Outcome`].
+//! Start with [`check()`], its [`Options`] and its [`Outcome`].
 //!
 //! The source is divided into groups. Each imports only from those above it, which `tests/imports.rs` enforces.
 //!
@@ -48,9 +48,9 @@ pub mod simulate;
 pub mod size;
 pub mod state_space;
 
-pub use check::{check, check_with};
+pub use check::check;
 pub use collections::{distinct, intern};
-pub use control::{Details, Engine, Fingerprint, Options, Progress, Settings, Watch};
+pub use control::{Details, Engine, Fingerprint, Options, Progress, Watch};
 pub use display::{state_text, text};
 pub use liveness::{LEFT, PENDING};
 pub use model::{AnyAction, AnyModel, AnyState, behaviour, twin, two_of_one_name};

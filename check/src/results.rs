@@ -7,9 +7,11 @@ mod renamed_properties;
 pub mod source_location;
 pub mod steps_text;
 mod traversal;
+mod undecided;
 pub mod verdict;
 
-pub(crate) use comparison::PROBE_STEPS;
-pub use comparison::{Asymmetry, Collision, Compared, Comparison, Undecided};
+pub use comparison::{Asymmetry, Collision, Compared, Comparison};
 pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, NO_GOAL, Outcome, PropertyOutcome, Step};
 pub use traversal::Traversal;
+pub(crate) use undecided::PROBE_STEPS;
+pub use undecided::Undecided;

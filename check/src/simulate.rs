@@ -17,7 +17,7 @@ pub(crate) use minimise::minimise;
 pub use run::simulate;
 pub(crate) use trace::Trace;
 
-use crate::results::{Comparison, Outcome};
+use crate::results::Outcome;
 use serde::Serialize;
 
 /// Seed, number and length of random walks.
@@ -43,13 +43,12 @@ impl Default for Walks {
 #[non_exhaustive]
 #[derive(Clone, Debug)]
 pub struct Simulated {
-    /// Findings and coverage. `cut` is never `None`, and `depth` is the number of states in the longest walk.
+    /// Findings and coverage. `cut` is never `None`, and `depth` is the number of states in the longest walk. After a
+    /// collision in the first walks, the `Debug` text of states is part of their fingerprints. No violation depends on
+    /// that, but the number of distinct states does.
     pub outcome: Outcome,
     /// Reason why the result is incomplete, as a clause.
     pub reason: String,
-    /// The method by which states were compared. After a collision in the first walks, their `Debug` text is part of
-    /// their fingerprints. No violation depends on that, but the number of distinct states does.
-    pub comparison: Comparison,
     /// Figures that only a simulation has.
     pub summary: Summary,
 }

@@ -13,3 +13,17 @@ mod large_states;
 mod prefixes;
 mod shared_memory;
 mod symmetry;
+
+use proofmark_check::{Comparison, Outcome, Traversal};
+use std::time::Duration;
+
+/// Returns an outcome without its duration and its method, in which searches with the same results may differ.
+fn without_method(outcome: &Outcome) -> Outcome {
+    Outcome {
+        elapsed: Duration::ZERO,
+        comparison: Comparison::default(),
+        traversal: Traversal::default(),
+        favours_depth_first: false,
+        ..outcome.clone()
+    }
+}

@@ -2,7 +2,8 @@
 
 use crate::collisions::models::{Graph, Text};
 use crate::depth_first::tree;
-use proofmark_check::{AnyModel, Compared, Comparison, Options, Outcome, Settings, Traversal, check_with};
+use crate::without_method;
+use proofmark_check::{AnyModel, Compared, Options, Outcome, Traversal, check};
 use proofmark_vocabulary::{AnyRefinement, Describe, Divergence, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
 use std::fmt;
@@ -10,40 +11,36 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-/// Checks a graph in both ways, requires the same results, and returns the comparison of the automatic search.
+/// Checks a graph in both ways, requires the same results, and returns the outcome of the automatic search.
 #[track_caller]
-fn agrees(graph: Graph, options: Options) -> Comparison {
+fn agrees(graph: Graph, options: Options) -> Outcome {
     // The states of an erased model are on the heap.
     let model = Arc::new(AnyModel::new(Arc::new(graph)));
-    let mut settings = of_test(options);
-    let (found, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
-    settings.chooses_search = false;
-    let (expected, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    let mut options = of_test(options);
+    let found = check(&model, |_| true, &options, &()).unwrap();
+    options.chooses_search = false;
+    let expected = check(&model, |_| true, &options, &()).unwrap();
 
-    let result = |outcome| format!("{:?}", Outcome { depth: 0, elapsed: Duration::ZERO, ..outcome });
-    assert_eq!(result(found), result(expected));
-    comparison
+    let result = |outcome| format!("{:?}", Outcome { depth: 0, ..without_method(outcome) });
+    assert_eq!(result(&found), result(&expected));
+    found
 }
 
-/// Returns the settings of `check!`, without the turns that depend on time.
-pub(crate) fn of_test(options: Options) -> Settings {
-    let mut settings = Settings::from(options);
-    settings.is_test = true;
-    settings.chooses_search = true;
-    settings.skips_turns = true;
-    settings
+/// Returns the options of `check!`, without the turns that depend on time.
+pub(crate) fn of_test(options: Options) -> Options {
+    Options { is_test: true, chooses_search: true, skips_turns: true, ..options }
 }
 
 /// Searches a graph exactly as a test does.
-fn search_in_turns(graph: Graph, count: usize) -> (Outcome, Comparison) {
-    let mut settings = of_test(threads(count));
-    settings.skips_turns = false;
-    check_with(&Arc::new(AnyModel::new(Arc::new(graph))), &|_| true, &settings, &()).unwrap()
+fn search_in_turns(graph: Graph, count: usize) -> Outcome {
+    let mut options = of_test(threads(count));
+    options.skips_turns = false;
+    check(&Arc::new(AnyModel::new(Arc::new(graph))), |_| true, &options, &()).unwrap()
 }
 
 /// Searches an erased model as a test does.
-fn search(model: impl Describe, count: usize) -> (Outcome, Comparison) {
-    check_with(&Arc::new(AnyModel::new(Arc::new(model))), &|_| true, &of_test(threads(count)), &()).unwrap()
+fn search(model: impl Describe, count: usize) -> Outcome {
+    check(&Arc::new(AnyModel::new(Arc::new(model))), |_| true, &of_test(threads(count)), &()).unwrap()
 }
 
 fn threads(threads: usize) -> Options {
@@ -61,8 +58,8 @@ fn only_a_small_model_is_finished_breadth_first() {
         (SIDE, Traversal::DepthFirst, Compared::Sample),
     ] {
         for goal in [None, Some(side * side - 1)] {
-            let comparison = agrees(Graph { goal, ..Graph::square(side) }, threads(2));
-            assert_eq!((comparison.traversal, comparison.compared), (traversal, compared));
+            let outcome = agrees(Graph { goal, ..Graph::square(side) }, threads(2));
+            assert_eq!((outcome.traversal, outcome.comparison.compared), (traversal, compared));
         }
     }
 }
@@ -80,8 +77,8 @@ fn a_loop_through_the_states_of_both_searches_is_found() {
     let square = Graph::square(SIDE).successors;
     let back = |at| (at == SIDE * SIDE - 2).then_some(SIDE - 3);
     let graph = Graph::new(move |at| square(at).into_iter().chain(back(at)).collect());
-    let comparison = agrees(Graph { goal: Some(SIDE * SIDE - 1), ..graph }, threads(2));
-    assert_eq!(comparison.traversal, Traversal::BreadthFirst);
+    let outcome = agrees(Graph { goal: Some(SIDE * SIDE - 1), ..graph }, threads(2));
+    assert_eq!(outcome.traversal, Traversal::BreadthFirst);
 }
 
 #[test]
@@ -108,11 +105,14 @@ fn each_collision_in_a_small_model_is_noticed() {
     for (one, other) in pairs {
         for (count, is_optimised) in [(1, false), (3, false), (2, true)] {
             let graph = tree(SIZE).hashing(move |at| if at == other { one } else { at });
-            let mut settings = of_test(threads(count));
-            settings.is_optimised = is_optimised;
+            let mut options = of_test(threads(count));
+            options.is_optimised = is_optimised;
             let model = Arc::new(AnyModel::new(Arc::new(graph)));
-            let (outcome, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
-            assert!(outcome.distinct == SIZE && comparison.collision.is_some(), "{one} and {other}, {count} threads");
+            let outcome = check(&model, |_| true, &options, &()).unwrap();
+            assert!(
+                outcome.distinct == SIZE && outcome.comparison.collision.is_some(),
+                "{one} and {other}, {count} threads"
+            );
         }
     }
 }
@@ -126,7 +126,7 @@ fn a_collision_among_the_first_states_of_a_large_model_is_noticed() {
         _ => Vec::new(),
     });
     let graph = chain.hashing(|at| if at == 100_000 { 2_999 } else { at });
-    assert!(search(graph, 1).1.collision.is_some());
+    assert!(search(graph, 1).comparison.collision.is_some());
 }
 
 /// Number of states of a tree with 40 levels.
@@ -149,9 +149,9 @@ fn huge_tree() -> Graph {
 
 /// Returns the number of states in the only counterexample, and the search that has found it.
 fn violation(graph: Graph, count: usize) -> (usize, Traversal) {
-    let (outcome, comparison) = search_in_turns(graph, count);
+    let outcome = search_in_turns(graph, count);
     let mut counterexamples = outcome.properties.iter().filter_map(|property| property.counterexample());
-    (counterexamples.next().expect("a property is violated").steps.len(), comparison.traversal)
+    (counterexamples.next().expect("a property is violated").steps.len(), outcome.traversal)
 }
 
 #[test]
@@ -172,27 +172,27 @@ fn a_deep_bug_that_the_breadth_first_search_would_never_reach_is_found() {
 
 #[test]
 fn a_test_that_asks_for_a_depth_first_search_does_not_wait_for_a_shortest_counterexample() {
-    let mut settings = of_test(threads(1));
-    settings.depth_first = true;
+    let mut options = of_test(threads(1));
+    options.depth_first = true;
     let model = Arc::new(AnyModel::new(Arc::new(Graph { bad: HUGE - 1, ..huge_tree() })));
-    let (outcome, comparison) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    let outcome = check(&model, |_| true, &options, &()).unwrap();
     assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 40);
-    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
 }
 
 #[test]
 fn the_search_for_a_shortest_counterexample_ends_early_if_states_have_many_steps() {
     let tree = huge_tree().successors;
     let graph = Graph::new(move |at| [vec![at; 300], tree(at)].concat());
-    let (outcome, comparison) = search(Graph { bad: HUGE - 1, ..graph }, 1);
-    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    let outcome = search(Graph { bad: HUGE - 1, ..graph }, 1);
+    assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
     assert!(outcome.generated < 65_536 * 300, "{}", outcome.generated);
 }
 
 #[test]
 fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
     let [one, four] = [1, 4].map(|count| {
-        let (outcome, _) = search(Graph { bad: HUGE - 1_000, ..huge_tree() }, count);
+        let outcome = search(Graph { bad: HUGE - 1_000, ..huge_tree() }, count);
         outcome.properties[0].counterexample().unwrap().clone()
     });
     assert_eq!(one, four);
@@ -200,10 +200,10 @@ fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
 
 #[test]
 fn a_deep_dead_end_before_the_goal_is_found() {
-    let (outcome, comparison) = search(Graph { goal: Some(HUGE), ..huge_tree() }, 1);
+    let outcome = search(Graph { goal: Some(HUGE), ..huge_tree() }, 1);
     let counterexample = outcome.properties[1].counterexample().unwrap();
     assert_eq!((counterexample.steps.len(), counterexample.back_to), (40, Some(39)));
-    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
 }
 
 /// Each path passes the goal, and then branches. The goal is a state of the breadth-first search, or of the other.
@@ -215,8 +215,8 @@ fn a_dead_end_after_the_goal_is_no_violation() {
             Some(index @ ..10_000) => vec![goal + 2 * index + 1, goal + 2 * index + 2],
             Some(_) => Vec::new(),
         };
-        let comparison = agrees(Graph { goal: Some(goal), ..Graph::new(successors) }, threads(3));
-        assert_eq!(comparison.traversal, Traversal::DepthFirst);
+        let outcome = agrees(Graph { goal: Some(goal), ..Graph::new(successors) }, threads(3));
+        assert_eq!(outcome.traversal, Traversal::DepthFirst);
     }
 }
 
@@ -234,7 +234,7 @@ fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
         square(at)
     });
 
-    assert_eq!(search_in_turns(graph, 1).0.distinct, SIDE * SIDE);
+    assert_eq!(search_in_turns(graph, 1).distinct, SIDE * SIDE);
     // The first 2,048 states are computed twice.
     assert!(expanded.load(Relaxed) < SIDE * SIDE + 4_000, "{expanded:?}");
 }
@@ -306,16 +306,16 @@ impl AnyRefinement<Shuffled> for StepCounter {
 
 #[test]
 fn a_refinement_counts_each_step_once() {
-    let (outcome, comparison) = search(Shuffled { size: 300_000 }, 2);
-    assert_eq!((outcome.distinct, comparison.traversal), (300_000, Traversal::DepthFirst));
+    let outcome = search(Shuffled { size: 300_000 }, 2);
+    assert_eq!((outcome.distinct, outcome.traversal), (300_000, Traversal::DepthFirst));
     assert_eq!(outcome.properties[1].witnessed, [("step", 299_999)]);
 }
 
 #[test]
 fn a_deep_bug_is_found_if_the_order_of_actions_changes() {
-    let (outcome, comparison) = search(Shuffled { size: HUGE }, 1);
+    let outcome = search(Shuffled { size: HUGE }, 1);
     let states = outcome.properties[0].counterexample().unwrap().steps.len();
-    assert_eq!((states, comparison.traversal), (40, Traversal::DepthFirstCounterexample));
+    assert_eq!((states, outcome.traversal), (40, Traversal::DepthFirstCounterexample));
 }
 
 /// An endless tree with 50 branches at each deep state. It records the greatest depth that was expanded.
@@ -361,9 +361,8 @@ impl Model for Wide {
 #[test]
 fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
     let model = Arc::new(Plain(Wide(0.into())));
-    let mut settings = Settings::from(threads(1));
-    settings.chooses_search = true;
-    let (outcome, _) = check_with(&model, &|_| true, &settings, &()).unwrap();
+    let options = Options { chooses_search: true, ..threads(1) };
+    let outcome = check(&model, |_| true, &options, &()).unwrap();
     assert!(outcome.properties[0].counterexample().is_some());
     let depth = model.0.0.load(Relaxed);
     assert!((21..1_000).contains(&depth), "{depth}");
@@ -381,7 +380,7 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
             _ => Vec::new(),
         });
         let graph = graph.hashing(|at| if at == TREE + 180_000 { TREE + 200_000 } else { at });
-        assert!(agrees(graph, threads(count)).collision.is_some());
+        assert!(agrees(graph, threads(count)).comparison.collision.is_some());
     }
 }
 
@@ -389,7 +388,7 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
 fn a_single_collision_with_an_early_state_is_noticed() {
     for early in [0, 2] {
         let graph = tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
-        let (outcome, comparison) = search(graph, 2);
-        assert!(outcome.distinct == TREE && comparison.collision.is_some());
+        let outcome = search(graph, 2);
+        assert!(outcome.distinct == TREE && outcome.comparison.collision.is_some());
     }
 }

@@ -3,8 +3,7 @@
 
 use crate::collisions::models::Graph;
 use proofmark_check::{
-    AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Progress, Settings, Traversal, Watch,
-    check_with, panics,
+    AnyModel, Compared, Cut, Engine, Finding, Options, Outcome, Progress, Traversal, Watch, check, panics,
 };
 use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
@@ -13,14 +12,13 @@ use std::sync::{Arc, Mutex};
 use std::thread::ThreadId;
 use std::time::{Duration, Instant};
 
-pub(crate) fn search<D: Describe>(model: &Arc<D>, options: Options) -> (Outcome, Comparison) {
+pub(crate) fn search<D: Describe>(model: &Arc<D>, options: Options) -> Outcome {
     watched(model, options, &())
 }
 
-fn watched<D: Describe>(model: &Arc<D>, options: Options, watch: &dyn Watch) -> (Outcome, Comparison) {
-    let mut settings = Settings::from(options);
-    settings.depth_first = true;
-    check_with(model, &|_| true, &settings, watch).unwrap()
+fn watched<D: Describe>(model: &Arc<D>, options: Options, watch: &dyn Watch) -> Outcome {
+    let options = Options { depth_first: true, ..options };
+    check(model, |_| true, &options, watch).unwrap()
 }
 
 fn threads(threads: usize) -> Options {
@@ -51,8 +49,8 @@ fn it_searches_breadth_first_where_it_must_and_says_why() {
         (&square, Options { max_depth: Some(9), ..threads(1) }, Traversal::BreadthFirstForDepthLimit),
         (&square, Options { engine: Engine::Stateright, ..threads(1) }, Traversal::BreadthFirstForEngine),
     ] {
-        let (outcome, comparison) = search(model, options);
-        assert_eq!((outcome.distinct, outcome.depth, comparison.traversal), (9, 5, expected));
+        let outcome = search(model, options);
+        assert_eq!((outcome.distinct, outcome.depth, outcome.traversal), (9, 5, expected));
     }
 }
 
@@ -64,8 +62,8 @@ fn a_limit_leaves_liveness_to_the_breadth_first_search() {
         _ => vec![u64::MAX - 1],
     };
     let graph = Arc::new(Graph { goal: Some(u64::MAX - 1), ..Graph::new(successors) });
-    let (outcome, comparison) = search(&graph, Options { max_states: Some(1_000), ..threads(1) });
-    assert_eq!(comparison.traversal, Traversal::BreadthFirstForLiveness);
+    let outcome = search(&graph, Options { max_states: Some(1_000), ..threads(1) });
+    assert_eq!(outcome.traversal, Traversal::BreadthFirstForLiveness);
     assert!(outcome.properties[1].counterexample().is_some());
 }
 
@@ -73,8 +71,8 @@ fn a_limit_leaves_liveness_to_the_breadth_first_search() {
 #[test]
 fn a_violation_near_the_start_of_an_infinite_model_is_found() {
     let endless = Arc::new(Graph { bad: 3, ..Graph::new(|at| if at == 0 { vec![1, 4] } else { vec![at + 1] }) });
-    let (outcome, comparison) = search(&endless, Options { fail_fast: true, ..threads(1) });
-    assert_eq!((steps(&outcome), comparison.traversal), (Some(3), Traversal::BreadthFirstAfterLongPath));
+    let outcome = search(&endless, Options { fail_fast: true, ..threads(1) });
+    assert_eq!((steps(&outcome), outcome.traversal), (Some(3), Traversal::BreadthFirstAfterLongPath));
 }
 
 /// A log that grows for ever, unless it is closed.
@@ -105,8 +103,8 @@ impl Model for Log {
 /// A path of 100,000 such states would take 40 GB.
 #[test]
 fn so_it_is_if_the_states_grow() {
-    let (outcome, comparison) = search(&Arc::new(Plain(Log)), Options { fail_fast: true, ..threads(1) });
-    assert_eq!((steps(&outcome), comparison.traversal), (Some(1), Traversal::BreadthFirstAfterLongPath));
+    let outcome = search(&Arc::new(Plain(Log)), Options { fail_fast: true, ..threads(1) });
+    assert_eq!((steps(&outcome), outcome.traversal), (Some(1), Traversal::BreadthFirstAfterLongPath));
 }
 
 /// The breadth-first search reaches the twin of the bad state first, and its sample has dropped that long before.
@@ -115,9 +113,9 @@ fn a_breadth_first_search_that_ends_without_the_violation_proves_nothing() {
     const SIDE: u64 = 600;
     let bad = (SIDE - 1) * SIDE + 300;
     let graph = Graph { bad, ..Graph::square(SIDE).hashing(move |at| if at == bad { 250 * SIDE + 251 } else { at }) };
-    let (outcome, comparison) = search(&Arc::new(graph), threads(1));
-    assert_eq!((steps(&outcome), comparison.traversal), (Some(899), Traversal::DepthFirstCounterexample));
-    assert!(outcome.cut.is_some() && comparison.unresolved.unwrap().contains("--exact"));
+    let outcome = search(&Arc::new(graph), threads(1));
+    assert_eq!((steps(&outcome), outcome.traversal), (Some(899), Traversal::DepthFirstCounterexample));
+    assert!(outcome.cut.is_some() && outcome.comparison.unresolved.unwrap().contains("--exact"));
 }
 
 /// Counts to 30, and sets 30 bits in any order. It lists its actions in a random order.
@@ -186,25 +184,25 @@ impl Describe for Counter {
 fn a_violation_beyond_the_reach_of_the_breadth_first_search_gets_a_shrunk_counterexample() {
     for (of_step, count) in [(false, 1), (true, 1), (false, 3)] {
         let options = Options { max_states: Some(20_000), ..threads(count) };
-        let (outcome, comparison) = search_and_shrink(&Arc::new(Counter { of_step }), &options);
+        let outcome = search_and_shrink(&Arc::new(Counter { of_step }), &options);
         assert_eq!(
-            (outcome.cut.clone(), comparison.traversal),
+            (outcome.cut.clone(), outcome.traversal),
             (Some(Cut::States(20_000)), Traversal::DepthFirstCounterexample)
         );
         assert_eq!(steps(&outcome), Some(30));
     }
     let erased = Arc::new(AnyModel::new(Arc::new(Counter { of_step: false })));
-    assert_eq!(steps(&search_and_shrink(&erased, &Options { max_states: Some(20_000), ..threads(1) }).0), Some(30));
+    assert_eq!(steps(&search_and_shrink(&erased, &Options { max_states: Some(20_000), ..threads(1) })), Some(30));
 }
 
 /// Searches a [`Counter`]. Shrinking stops after two seconds, so this repeats a search that may have run out of time.
-fn search_and_shrink<D: Describe>(model: &Arc<D>, options: &Options) -> (Outcome, Comparison) {
+fn search_and_shrink<D: Describe>(model: &Arc<D>, options: &Options) -> Outcome {
     let deadline = Instant::now() + Duration::from_secs(120);
     loop {
         let started = Instant::now();
-        let (outcome, comparison) = search(model, options.clone());
+        let outcome = search(model, options.clone());
         if steps(&outcome) <= Some(30) || started.elapsed() < Duration::from_secs(2) || started > deadline {
-            return (outcome, comparison);
+            return outcome;
         }
     }
 }
@@ -233,10 +231,10 @@ fn a_limit_makes_it_incomplete() {
             (Options { memory: Some(1), ..threads(count) }, u64::MAX, Cut::Memory(1)),
             (threads(count), 5_000, Cut::Interrupted),
         ] {
-            let (outcome, comparison) = watched(&huge, options, &Impatient(AtomicU64::new(0), patience));
+            let outcome = watched(&huge, options, &Impatient(AtomicU64::new(0), patience));
             assert!(matches!(outcome.properties[0].finding, Finding::Unknown));
             assert!(cut != Cut::States(5_000) || (5_000..5_010).contains(&outcome.distinct), "{}", outcome.distinct);
-            assert_eq!((outcome.cut, comparison.traversal), (Some(cut), Traversal::DepthFirst));
+            assert_eq!((outcome.cut, outcome.traversal), (Some(cut), Traversal::DepthFirst));
         }
     }
 }
@@ -246,7 +244,7 @@ fn a_state_may_have_more_successors_than_the_visited_set_has_room_for() {
     let star =
         Arc::new(Graph::new(|at| if at < 3 { (0..50_000).map(|to| at * 30_000 + to).collect() } else { vec![] }));
     for count in [1, 4] {
-        let (outcome, _) = search(&star, threads(count));
+        let outcome = search(&star, threads(count));
         assert_eq!((outcome.distinct, outcome.generated, outcome.cut), (110_000, 150_001, None));
     }
 }
@@ -271,7 +269,7 @@ fn each_thread_gets_work() {
         if at < 1 << 60 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }
     });
     let options = Options { timeout: Some(Duration::from_secs(60)), ..threads(3) };
-    assert_eq!(watched(&Arc::new(huge), options, seen.as_ref()).0.cut, Some(Cut::Interrupted));
+    assert_eq!(watched(&Arc::new(huge), options, seen.as_ref()).cut, Some(Cut::Interrupted));
 }
 
 /// One leaf in fifty has the hash of its sibling. The states of the erased model are on the heap, and fewer of those
@@ -282,20 +280,20 @@ fn collisions_in_a_large_search_are_noticed() {
     let graph =
         Arc::new(tree(SIZE).hashing(|at| if at > SIZE / 2 && at < 200_000 && at % 50 == 0 { at - 1 } else { at }));
     let erased = Arc::new(AnyModel::new(Arc::clone(&graph)));
-    for (outcome, comparison) in [search(&graph, threads(1)), search(&erased, threads(3))] {
-        assert_eq!((outcome.distinct, comparison.compared), (SIZE, Compared::All));
-        assert!(comparison.collision.is_some() && comparison.traversal == Traversal::DepthFirst);
+    for outcome in [search(&graph, threads(1)), search(&erased, threads(3))] {
+        assert_eq!((outcome.distinct, outcome.comparison.compared), (SIZE, Compared::All));
+        assert!(outcome.comparison.collision.is_some() && outcome.traversal == Traversal::DepthFirst);
     }
-    assert_eq!(search(&Arc::new(tree(SIZE)), threads(2)).1.compared, Compared::Sample);
+    assert_eq!(search(&Arc::new(tree(SIZE)), threads(2)).comparison.compared, Compared::Sample);
 }
 
 #[test]
 fn symmetry_reduces_the_states() {
     let graph = Arc::new(Graph { is_symmetric: true, ..Graph::random(3, 4_000) });
     let options = Options { symmetry: true, ..threads(2) };
-    let (expected, _) = check_with(&graph, &|_| true, &options.clone().into(), &()).unwrap();
-    let (found, comparison) = search(&graph, options);
-    assert_eq!((found.distinct, comparison.asymmetry), (expected.distinct, None));
+    let expected = check(&graph, |_| true, &options, &()).unwrap();
+    let found = search(&graph, options);
+    assert_eq!((found.distinct, found.comparison.asymmetry), (expected.distinct, None));
     assert!((100..=2_000).contains(&found.distinct), "{}", found.distinct);
 }
 

@@ -2,7 +2,7 @@
 
 use crate::automatic::of_test;
 use crate::collisions::models::Graph;
-use proofmark_check::{AnyModel, Compared, Options, Settings, check_with, panics};
+use proofmark_check::{AnyModel, Compared, Options, check, panics};
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -45,21 +45,20 @@ impl Tree {
     }
 
     fn search(self, depth_first: bool) -> Arc<Counts> {
-        let mut settings = Settings::from(Options { threads: 1, ..Options::default() });
-        settings.depth_first = depth_first;
-        self.search_with(&settings)
+        let options = Options { threads: 1, depth_first, ..Options::default() };
+        self.search_with(&options)
     }
 
     fn search_as_test(self, threads: usize) -> Arc<Counts> {
         self.search_with(&of_test(Options { threads, ..Options::default() }))
     }
 
-    fn search_with(self, settings: &Settings) -> Arc<Counts> {
+    fn search_with(self, options: &Options) -> Arc<Counts> {
         let counts = Arc::clone(&self.counts);
         let Self { size, text, .. } = self;
-        let (outcome, comparison) = check_with(&Arc::new(Plain(self)), &|_| true, settings, &()).unwrap();
+        let outcome = check(&Arc::new(Plain(self)), |_| true, options, &()).unwrap();
         assert_eq!((outcome.distinct, outcome.cut), (size, None));
-        assert_eq!(comparison.compared == Compared::All, size <= 65_536 && text <= 400);
+        assert_eq!(outcome.comparison.compared == Compared::All, size <= 65_536 && text <= 400);
         counts
     }
 }
@@ -193,10 +192,9 @@ fn the_smaller_sample_notices_collisions_in_wide_and_in_narrow_levels() {
             _ => vec![2 * at + 1, 2 * at + 2],
         });
         let erased = Arc::new(AnyModel::new(Arc::new(funnel.hashing(hash))));
-        let found = [1, 4].map(|threads| {
-            check_with(&erased, &|_| true, &Options { threads, ..Options::default() }.into(), &()).unwrap()
-        });
-        assert_eq!(found[0].0.distinct, END + 2);
-        assert_eq!(found[0].1, found[1].1);
+        let found =
+            [1, 4].map(|threads| check(&erased, |_| true, &Options { threads, ..Options::default() }, &()).unwrap());
+        assert_eq!(found[0].distinct, END + 2);
+        assert_eq!(found[0].comparison, found[1].comparison);
     }
 }

@@ -6,7 +6,6 @@ use std::collections::HashSet;
 use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::time::Duration;
 
 /// Sets 16 bits in any order. Its states claim to be large if `text` is, and count their copies.
 struct Bits {
@@ -57,7 +56,7 @@ impl Model for Bits {
 fn search(text: usize, shuffles: bool, threads: usize) -> (Outcome, usize) {
     let model = Arc::new(Plain(Bits { text, shuffles, copies: Arc::default(), most_copies: 0.into() }));
     let outcome = check(&model, |_| true, &Options { threads, ..Options::default() }, &()).unwrap();
-    (Outcome { elapsed: Duration::ZERO, collision_probability: 0.0, ..outcome }, model.0.most_copies.load(Relaxed))
+    (Outcome { collision_probability: 0.0, ..crate::without_method(&outcome) }, model.0.most_copies.load(Relaxed))
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The text of a panic in a model: how to get there, and what the model was asked.
 
-use proofmark_check::{AnyModel, Cut, Options, Settings, check, check_with, panics};
+use proofmark_check::{AnyModel, Cut, Options, check, panics};
 use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -104,14 +104,14 @@ impl Describe for Tree {
 
 /// Checks a model that panics. Returns the message of the command line, without the source position.
 fn told<D: Describe>(model: D, options: &Options) -> String {
-    told_with(model, &|_| true, &options.clone().into())
+    told_with(model, &|_| true, options)
 }
 
-fn told_with<D: Describe>(model: D, selected: &dyn Fn(&str) -> bool, settings: &Settings) -> String {
+fn told_with<D: Describe>(model: D, selected: &dyn Fn(&str) -> bool, options: &Options) -> String {
     static ALONE: Mutex<()> = Mutex::new(());
     let alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     panics::install();
-    let told = panics::catch(|| check_with(&Arc::new(model), selected, settings, &()));
+    let told = panics::catch(|| check(&Arc::new(model), selected, options, &()));
     // Failed assertions are printed as usual.
     drop(std::panic::take_hook());
     drop(alone);
@@ -164,9 +164,8 @@ fn a_panic_tells_the_steps_the_state_and_what_was_asked() {
 }
 
 fn told_depth_first(model: Tree, options: Options) -> String {
-    let mut settings = Settings::from(options);
-    settings.depth_first = true;
-    told_with(model, &|name| name != "arrives", &settings)
+    let options = Options { depth_first: true, ..options };
+    told_with(model, &|name| name != "arrives", &options)
 }
 
 /// The erased model has states on the heap, of which the search keeps many instead of computing them again.
@@ -194,9 +193,8 @@ fn a_panic_that_only_the_depth_first_search_reaches_has_its_steps() {
 #[test]
 fn a_panic_in_a_property_does_not_hide_its_violation() {
     let model = Arc::new(Tree { broken: Broken::Property, from: 9_000, wrong: Some(1) });
-    let mut settings = Settings::from(threads(1));
-    settings.depth_first = true;
-    let (outcome, _) = check_with(&model, &|name| name == "in range", &settings, &()).unwrap();
+    let options = Options { depth_first: true, ..threads(1) };
+    let outcome = check(&model, |name| name == "in range", &options, &()).unwrap();
     assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 2);
 }
 

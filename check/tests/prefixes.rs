@@ -1,16 +1,14 @@
 //! Liveness is judged on prefixes of the graph, and a violation there is one in the whole graph.
 
 use crate::collisions::models::Graph;
-use proofmark_check::{AnyModel, Cut, Finding, Options, Outcome, Settings, check_with, memory};
+use proofmark_check::{AnyModel, Cut, Finding, Options, Outcome, memory};
 use proofmark_vocabulary::{ActionFairness, Describe, Fairness, Formula, Model, Strength, Temporal, Value};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Checks one property of an erased model, so that the search is compiled once.
 fn check(model: &Arc<AnyModel>, property: &str, options: Options, is_test: bool) -> Outcome {
-    let mut settings = Settings::from(options);
-    settings.is_test = is_test;
-    check_with(model, &|name| name == property, &settings, &()).unwrap().0
+    proofmark_check::check(model, |name| name == property, &Options { is_test, ..options }, &()).unwrap()
 }
 
 fn erased(model: impl Describe) -> Arc<AnyModel> {
@@ -122,7 +120,7 @@ const FORMS: [&str; 5] = ["inevitable", "eventually", "eventually always", "lead
 
 #[test]
 fn prefixes_give_the_verdict_of_the_whole_graph_with_any_number_of_threads() {
-    let text = |outcome: &Outcome| format!("{:?}", Outcome { elapsed: Duration::ZERO, ..outcome.clone() });
+    let text = |outcome: &Outcome| format!("{:?}", crate::without_method(outcome));
     for form in FORMS {
         let mut found_early = 0;
         let mut holding = 0;

@@ -1,7 +1,7 @@
 //! A test's search gives way to other processes that have taken the memory.
 
 use crate::depth_first::tree;
-use proofmark_check::{AnyModel, Cut, Options, Progress, Settings, Watch, check_with, memory};
+use proofmark_check::{AnyModel, Cut, Options, Progress, Watch, check, memory};
 use proofmark_vocabulary::Plain;
 use stateright::{Model, Property};
 use std::sync::Arc;
@@ -28,12 +28,16 @@ fn a_search_is_incomplete_once_other_processes_have_taken_its_memory() {
     let Some(attainable) = memory::attainable() else { return };
     let huge = Arc::new(AnyModel::new(Arc::new(tree(1 << 60))));
     for (depth_first, chooses_search) in [(false, false), (true, false), (false, true)] {
-        let mut settings = Settings::from(Options { threads: 1, memory: Some(100 * attainable), ..Options::default() });
-        settings.shares_memory = true;
-        settings.depth_first = depth_first;
-        settings.chooses_search = chooses_search;
+        let options = Options {
+            threads: 1,
+            memory: Some(100 * attainable),
+            shares_memory: true,
+            depth_first,
+            chooses_search,
+            ..Options::default()
+        };
 
-        let (outcome, _) = check_with(&huge, &|_| true, &settings, &Guard(AtomicBool::new(false))).unwrap();
+        let outcome = check(&huge, |_| true, &options, &Guard(AtomicBool::new(false))).unwrap();
         assert!(matches!(outcome.cut, Some(Cut::Memory(limit)) if limit < attainable), "{:?}", outcome.cut);
     }
 }
@@ -68,13 +72,12 @@ impl Model for Star {
 #[test]
 fn a_search_gives_way_before_its_round_ends() {
     let Some(attainable) = memory::attainable() else { return };
-    let mut settings = Settings::from(Options { threads: 1, memory: Some(100 * attainable), ..Options::default() });
-    settings.shares_memory = true;
+    let options = Options { threads: 1, memory: Some(100 * attainable), shares_memory: true, ..Options::default() };
     // This search keeps all new successors.
-    settings.depth_first = true;
+    let options = Options { depth_first: true, ..options };
 
     let computed = Arc::new(AtomicU32::new(0));
-    let (outcome, _) = check_with(&Arc::new(Plain(Star(Arc::clone(&computed)))), &|_| true, &settings, &()).unwrap();
+    let outcome = check(&Arc::new(Plain(Star(Arc::clone(&computed)))), |_| true, &options, &()).unwrap();
     assert!(matches!(outcome.cut, Some(Cut::Memory(_))), "{:?}", outcome.cut);
     assert!(computed.load(Relaxed) < SUCCESSORS, "{computed:?}");
 }

@@ -33,8 +33,8 @@ pub use serde;
 /// Searches the states of a model and judges its properties.
 pub mod check {
     pub use proofmark_check::{
-        ActionCoverage, Collision, Compared, Comparison, Counterexample, Cut, Details, Engine, Finding, Fingerprint,
-        Options, Outcome, Progress, PropertyOutcome, Settings, Step, Traversal, Watch, check, check_with,
+        ActionCoverage, Asymmetry, Collision, Compared, Comparison, Counterexample, Cut, Details, Engine, Finding,
+        Fingerprint, Options, Outcome, Progress, PropertyOutcome, Step, Traversal, Undecided, Watch, check,
     };
 }
 

@@ -1,11 +1,10 @@
 //! Checks for `#[test]` functions.
 //!
-//! For a single model, use the much smaller crate `proofmark-testing`. Its [`check!`](proofmark_engine::check) does
-//! the work of all functions here that take a model as a value.
+//! To check a model that is a value, use [`check!`](proofmark_engine::check) of the much smaller crate
+//! `proofmark-testing`.
 //!
 //! | function | checks |
 //! | --- | --- |
-//! | [`check`] and its variants | one model, in a crate that depends on the harness anyway |
 //! | [`check_bounds`] | a [`Catalogued`] model, at all bounds of the profile `ci` |
 //! | [`check_bound`] | the same, at one bound |
 //! | [`conform_protocol`] | code against its model |
@@ -24,111 +23,22 @@ pub use proofmark_engine::{drive, driver};
 
 use crate::cli::human;
 use crate::cli::trace::MOST_STATES;
-use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Comparison, Options, Settings, counterexample_file};
+use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
-use proofmark_engine::Config;
-use proofmark_engine::internal::config;
 use proofmark_engine::internal::failure::{behaviour, require_ok};
-use proofmark_engine::internal::kind::{ActorKind, DescribedKind, PlainKind};
 use proofmark_engine::internal::search::{self, in_turn};
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow_with, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format;
 use proofmark_report::internal::link_option;
-use proofmark_vocabulary::{Catalogued, Checkable, Describe, Profile};
+use proofmark_vocabulary::{Catalogued, Profile};
 use std::fmt::Write as _;
 use std::path::Path;
-
-/// Checks a Stateright model up to its first violation.
-///
-/// Only the [properties](proofmark_vocabulary::Model::properties) that Stateright knows are judged. Use [`check_bounds`]
-/// for a [`Catalogued`] model, whose temporal properties are judged too.
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check<M: Checkable>(model: M) {
-    PlainKind.check(model, Config::new());
-}
-
-/// Checks a Stateright model as [`check`] does, but [depth first](Settings::depth_first) whatever its states and size.
-/// A violation is still shown by a shortest counterexample.
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check_depth_first<M: Checkable>(model: M) {
-    PlainKind.check(model, Config::new().depth_first());
-}
-
-/// Checks a Stateright model as [`check`] does, with other limits.
-///
-/// # Panics
-/// Unless the verdict is *ok*. A check that reached a limit is *incomplete*.
-#[track_caller]
-pub fn check_with<M: Checkable>(model: M, options: &Options) {
-    PlainKind.check(model, config(options));
-}
-
-/// Checks a Stateright model as [`check_with`] does, but keeps all states in memory and compares them with `==`. By
-/// default, a large search compares only a sample.
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check_exactly<M: Checkable>(model: M, options: &Options) {
-    PlainKind.check(model, config(options).exact());
-}
-
-/// Checks all properties of a model that implements [`Describe`], such as an [`Adapted`](proofmark_vocabulary::Adapted)
-/// one. Its fairness is assumed, and its symmetry is used if [`Options::symmetry`] is set.
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check_described<D: Describe>(model: D, options: &Options) {
-    DescribedKind.check(model, config(options));
-}
-
-/// Checks a Stateright `ActorModel`, or an [`Actors`] that adds options to one, up to its first violation.
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
-    model: impl Into<Actors<A, C, H>>,
-) {
-    ActorKind.check(model, Config::new());
-}
-
-/// Checks an actor model as [`check_actors`] does, but [depth first](Settings::depth_first).
-///
-/// # Panics
-/// Unless the verdict is *ok*.
-#[track_caller]
-pub fn check_actors_depth_first<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
-    model: impl Into<Actors<A, C, H>>,
-) {
-    ActorKind.check(model, Config::new().depth_first());
-}
-
-/// Checks an actor model as [`check_actors`] does, with other limits.
-///
-/// # Panics
-/// Unless the verdict is *ok*. A check that reached a limit is *incomplete*.
-#[track_caller]
-pub fn check_actors_with<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
-    model: impl Into<Actors<A, C, H>>,
-    options: &Options,
-) {
-    ActorKind.check(model, config(options));
-}
 
 /// Checks a model at all its bounds of the profile `ci`.
 ///
@@ -150,17 +60,15 @@ pub fn check_bounds<M: Catalogued>() {
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
     let registry = Registry::new().model::<M>();
-    let mut settings = Settings::default();
-    settings.chooses_search = true;
-    let (judgement, comparison) = judge(&registry.models()[0], bound, settings);
+    let judgement = judge(&registry.models()[0], bound, Options { chooses_search: true, ..Options::default() });
     let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
-    require_ok(&human::title(&judgement), &judgement, &comparison, &next);
+    require_ok(&human::title(&judgement), &judgement, &next);
 }
 
 /// Checks a protocol's code against its model, as `proofmark conform` does: refinement at all bounds of the profile
 /// `ci`, trace validation, model-driven tests, and client histories if it has [`Protocol::RUN_PROPERTIES`].
 ///
-/// The invariants of a plain model are checked at the same bounds. Use [`check`] or [`check_bounds`] for the model's
+/// The invariants of a plain model are checked at the same bounds. Use `check!` or [`check_bounds`] for the model's
 /// other properties.
 ///
 /// # Panics
@@ -190,11 +98,11 @@ fn conform_system(system: &SystemEntry) {
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
     for bound in bounds {
-        let (judgement, comparison) = judge(&system.cluster, bound.name, Settings::default());
+        let judgement = judge(&system.cluster, bound.name, Options::default());
         let missing =
             counterexample_file::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
         let advice = missing.map_or_else(|| next.clone(), |missing| format!("{missing}\n{next}"));
-        require_ok(&human::title(&judgement), &judgement, &comparison, &advice);
+        require_ok(&human::title(&judgement), &judgement, &advice);
         explored.push(judgement);
     }
     let mut refinement = Conformance::of_clusters(name, &explored);
@@ -282,11 +190,10 @@ fn check_trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>], opt
 
 /// Checks a model at a bound, up to its first violation.
 #[track_caller]
-fn judge(entry: &ModelEntry, bound: &str, mut settings: Settings) -> (Judgement, Comparison) {
-    settings.options.fail_fast = true;
-    search::judge(entry.name, settings, &|settings| {
+fn judge(entry: &ModelEntry, bound: &str, options: Options) -> Judgement {
+    search::judge(entry.name, Options { fail_fast: true, ..options }, &|options| {
         let case = entry.case(Some(bound), &[], None).map_err(|refused| refused.to_string())?;
-        case.check_with(settings, &())
+        case.check(options, &())
     })
 }
 

@@ -92,9 +92,13 @@ impl Catalogued for Counters {
 fn bugs_that_break_the_symmetry_are_killed() {
     let row = ModelEntry::of::<Counters>();
     let cases: Vec<_> = row.mutants.iter().map(|mutant| mutants::case(&row, mutant).unwrap()).collect();
-    let settings = Options { symmetry: true, ..Options::default() }.into();
-    let (judgement, comparison) = cases[0].check_with(&settings, &()).unwrap();
-    assert!(comparison.asymmetry.is_some() && !judgement.symmetry && judgement.exit_code() == 12, "{comparison}");
+    let options = Options { symmetry: true, ..Options::default() };
+    let judgement = cases[0].check(&options, &()).unwrap();
+    assert!(
+        judgement.comparison.asymmetry.is_some() && !judgement.symmetry && judgement.exit_code() == 12,
+        "{}",
+        judgement.comparison
+    );
     for (mutant, case) in row.mutants.iter().zip(&cases) {
         let result = mutants::judge(&row, mutant, case, &Options::default(), &()).unwrap().unwrap();
         assert_eq!((result.verdict, result.events), (MutantVerdict::Killed, Some(2)), "{}", mutant.name);

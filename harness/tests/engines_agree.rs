@@ -6,7 +6,7 @@ use crate::common::{
     Claim, Fair, Graph, LABELS, NAMES, Quotient, check_all, naive, one_thread, property, verdict, verdict_of,
 };
 use proofmark_check::AnyModel;
-use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome, Settings, Traversal, check_with};
+use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome, Traversal, check};
 use proofmark_vocabulary::{Describe, Strength};
 use proptest::prelude::*;
 use std::sync::Arc;
@@ -96,17 +96,16 @@ proptest! {
         (threads, fail_fast, exact) in (1..4_usize, any::<bool>(), any::<bool>()),
     ) {
         let selected = |name: &str| selected[NAMES.iter().position(|claim| *claim == name).unwrap_or(4)];
-        let mut settings = Settings::from(Options { threads, fail_fast, ..Options::default() });
-        settings.exact = exact;
-        assert_same_depth_first(&graph, &selected, settings);
+        let options = Options { threads, fail_fast, exact, ..Options::default() };
+        assert_same_depth_first(&graph, &selected, options);
     }
 
     #[test]
     fn depth_first_on_behaviours(graph in graphs(7, of_behaviours()), selected: [bool; 5], threads in 1..4_usize) {
         let selected = |name: &str| NAMES.iter().zip(selected).any(|(claim, is_on)| *claim == name && is_on);
-        assert_same_depth_first(&graph, &selected, Options { threads, ..Options::default() }.into());
+        assert_same_depth_first(&graph, &selected, Options { threads, ..Options::default() });
         for claim in &NAMES[..graph.claims.len()] {
-            assert_same_depth_first(&graph, &|name| name == *claim, one_thread().into());
+            assert_same_depth_first(&graph, &|name| name == *claim, one_thread());
         }
     }
 }
@@ -115,22 +114,22 @@ proptest! {
 pub(crate) fn assert_same_depth_first(
     graph: &(impl Describe + Clone),
     selected: &dyn Fn(&str) -> bool,
-    mut settings: Settings,
+    mut options: Options,
 ) -> Outcome {
     let graph = Arc::new(graph.clone());
-    let (mut expected, _) = check_with(&graph, selected, &settings, &()).unwrap();
-    settings.depth_first = true;
-    let (found, comparison) = check_with(&graph, selected, &settings, &()).unwrap();
+    let mut expected = check(&graph, selected, &options, &()).unwrap();
+    options.depth_first = true;
+    let found = check(&graph, selected, &options, &()).unwrap();
     if expected.properties.iter().any(|property| property.counterexample().is_some()) {
-        assert_eq!(comparison.traversal, Traversal::BreadthFirstAfterViolation);
-    } else if comparison.traversal == Traversal::BreadthFirstForLiveness {
+        assert_eq!(found.traversal, Traversal::BreadthFirstAfterViolation);
+    } else if found.traversal == Traversal::BreadthFirstForLiveness {
         assert!(expected.left_boundary > 0, "only a look beyond the boundary needs the second search");
     } else {
-        assert_eq!(comparison.traversal, Traversal::DepthFirst);
+        assert_eq!(found.traversal, Traversal::DepthFirst);
         expected.depth = 0;
         expected.actions.iter_mut().for_each(|action| action.distinct = None);
     }
-    assert_eq!(told(&found), told(&expected), "{settings:?}");
+    assert_eq!(told(&found), told(&expected), "{options:?}");
     found
 }
 
@@ -141,7 +140,7 @@ fn a_depth_first_search_counts_alike_on_any_number_of_threads() {
     for threads in [1, 2, 5, 16] {
         for fingerprint in [Fingerprint::Bits64, Fingerprint::Bits128] {
             let options = Options { threads, fingerprint, ..Options::default() };
-            assert!(assert_same_depth_first(&graph, &|_| true, options.into()).distinct > 40_000);
+            assert!(assert_same_depth_first(&graph, &|_| true, options).distinct > 40_000);
         }
     }
 }
@@ -184,7 +183,7 @@ fn searches_agree_on_the_liveness_of_large_graphs() {
         for (name, threads) in NAMES.into_iter().zip([2, 5, 3, 16]) {
             let fingerprint = if seed > 2 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
             let options = Options { threads, fingerprint, ..Options::default() };
-            let outcome = assert_same_depth_first(&graph, &|claim| claim == name, options.into());
+            let outcome = assert_same_depth_first(&graph, &|claim| claim == name, options);
             assert_eq!(verdict_of(&outcome, name), if has_bug { "violated" } else { "holds" }, "seed {seed}");
         }
     }

@@ -1,7 +1,8 @@
 //! Code and a model whose `Hash` omits their only variable, in clusters, traces, tests and the explorer.
 
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Time};
-use proofmark_harness::check::{Compared, Options, Settings};
+use proofmark_engine::{Config, check};
+use proofmark_harness::check::{Compared, Options};
 use proofmark_harness::cluster::Envelope;
 use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::view::{AskedCase, AskedPath, AskedStep, StartView};
@@ -162,31 +163,31 @@ fn registry() -> Registry {
 #[test]
 fn a_cluster_keeps_nodes_with_one_hash_apart() {
     let case = registry().find("skipping.cluster").unwrap().case(None, &[], None).unwrap();
-    let (judgement, comparison) = case.check_with(&Settings::default(), &()).unwrap();
+    let judgement = case.check(&Options::default(), &()).unwrap();
     assert_eq!((judgement.verdict, judgement.distinct), (Verdict::Violated, 10));
     let refines = judgement.properties.iter().find(|property| property.name == REFINES).unwrap();
     assert_eq!(refines.counterexample.as_ref().unwrap().behaviour.steps.len(), 5);
-    assert!(comparison.collision.is_some());
+    assert!(judgement.comparison.collision.is_some());
 }
 
 #[test]
 fn a_registry_takes_the_declaration_of_a_plain_model() {
     let case = registry().find("declared").unwrap().case(None, &[], None).unwrap();
-    let (judgement, comparison) = case.check_with(&Settings::default(), &()).unwrap();
+    let judgement = case.check(&Options::default(), &()).unwrap();
     assert_eq!((judgement.verdict, judgement.distinct), (Verdict::Ok, 1));
-    assert_eq!((comparison.compared, comparison.hash_omits), (Compared::None, Some("the count")));
+    assert_eq!((judgement.comparison.compared, judgement.comparison.hash_omits), (Compared::None, Some("the count")));
 }
 
 #[test]
 #[should_panic(expected = "violates `below ten`")]
 fn a_test_fails() {
-    testing::check(Counter);
+    check!(Counter);
 }
 
 #[test]
 #[should_panic(expected = "violates `below ten`")]
 fn an_exact_test_fails() {
-    testing::check_exactly(Counter, &Options::default());
+    check!(Counter, Config::new().exact());
 }
 
 /// Only the states between the events explain the second one.

@@ -8,7 +8,7 @@ use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::node::{Never, NodeId};
 use proofmark_harness::registry::Registry;
 use proofmark_harness::steps::{Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
-use proofmark_harness::testing::{check, conform_protocol};
+use proofmark_harness::testing::conform_protocol;
 use proofmark_harness::vocabulary::{ConstantError, Constants};
 use stateright::{Model, Property};
 use std::env;
@@ -321,7 +321,7 @@ fn a_model_that_two_protocols_share_is_registered_once() {
 
 #[test]
 fn the_invariants_of_a_plain_model_are_checked_at_the_bounds_of_the_code() {
-    check(Mistaken::<FALSE_PROPERTY>::default());
+    proofmark_engine::check!(Mistaken::<FALSE_PROPERTY>::default());
     let said = failure(conform_protocol::<Mistaken<FALSE_PROPERTY>>);
     assert!(said.contains("violates `at most one write commits`") && said.contains("Commit(2)"), "{said}");
 }

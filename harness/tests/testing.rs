@@ -2,7 +2,7 @@
 
 use crate::mutex::{AsModel, Bug, Mutex, MutexModel, Mutexes, OneHolder, Reply, Request};
 use proofmark_core::NodeId;
-use proofmark_harness::check::Options;
+use proofmark_engine::{Config, check};
 use proofmark_harness::cluster::{Cluster, RequestFilter, System};
 use proofmark_harness::links::{self, CodeMutant, Linked};
 use proofmark_harness::mapping::Refines;
@@ -125,14 +125,14 @@ fn failure(check: impl FnOnce() + UnwindSafe) -> (String, u32) {
 
 #[test]
 fn a_model_that_holds_passes() {
-    testing::check(Counter { has_lock: true });
+    check!(Counter { has_lock: true });
     testing::check_bounds::<MutexModel>();
     testing::check_bound::<MutexModel>("ci");
 }
 
 #[test]
 fn a_violation_is_shown_with_its_steps() {
-    let (message, line) = failure(|| testing::check(Counter { has_lock: false }));
+    let (message, line) = failure(|| _ = check!(Counter { has_lock: false }));
     assert_eq!(line, std::line!() - 1);
     let expected = "\
 Counter violates `no increment is lost` (always):
@@ -162,7 +162,7 @@ page: ";
 fn a_registry_replays_the_counterexample_that_a_test_has_saved() {
     use proofmark_harness::replay::{self, Replay};
 
-    let (message, _) = failure(|| _ = proofmark_engine::check!(Counter { has_lock: false }));
+    let (message, _) = failure(|| _ = check!(Counter { has_lock: false }));
     let path = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
 
     let registry = Registry::new().plain("Counter", "", || Counter { has_lock: false });
@@ -172,16 +172,16 @@ fn a_registry_replays_the_counterexample_that_a_test_has_saved() {
 
 #[test]
 fn a_check_that_shows_nothing_fails() {
-    let (vacuous, _) = failure(|| testing::check(Count { from: 0, to: 9 }));
+    let (vacuous, _) = failure(|| _ = check!(Count { from: 0, to: 9 }));
     assert!(vacuous.starts_with("Count is vacuous: no state satisfies `reaches a million`\n"), "{vacuous}");
-    let limited = Options { max_states: Some(100), ..Options::default() };
-    let (incomplete, _) = failure(move || testing::check_with(Count { from: 0, to: u64::MAX }, &limited));
+    let limited = Config::new().max_states(100);
+    let (incomplete, _) = failure(move || _ = check!(Count { from: 0, to: u64::MAX }, limited));
     assert!(incomplete.starts_with("Count is incomplete: the limit of 100 states was reached; "), "{incomplete}");
 }
 
 #[test]
 fn what_cannot_be_checked_fails() {
-    let (broken, _) = failure(|| testing::check(Count { from: u64::MAX, to: 0 }));
+    let (broken, _) = failure(|| _ = check!(Count { from: u64::MAX, to: 0 }));
     assert!(broken.starts_with("while checking Count: "), "{broken}");
     assert!(broken.ends_with("attempt to add with overflow"), "{broken}");
     let (unknown, _) = failure(|| testing::check_bound::<MutexModel>("large"));
@@ -377,9 +377,9 @@ impl Model for Switch {
 #[test]
 fn an_unfair_loop_names_the_option_that_rules_it_out() {
     let adapted = || proofmark_vocabulary::Adapted::new(Switch);
-    let (message, _) = failure(|| testing::check_described(adapted(), &Options::default()));
+    let (message, _) = failure(|| _ = check!(adapted()));
     let expected = "Switch violates `is on` (eventually):\nthe loop is unfair: it never takes the action \"true\", \
                     which stays enabled; if the real system would take it, assume so with `Adapted::weakly_fair`\n";
     assert!(message.starts_with(expected), "{message}");
-    testing::check_described(adapted().weakly_fair("switch on", |&is_on| is_on), &Options::default());
+    check!(adapted().weakly_fair("switch on", |&is_on| is_on));
 }

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_check::{Options, Outcome, Settings, check_with, memory};
+use proofmark_check::{Options, Outcome, check, memory};
 use proofmark_vocabulary::Plain;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{ActorModel, Id};
@@ -77,10 +77,14 @@ impl Job {
         declare: impl FnOnce(Actors<A, C, H>) -> Actors<A, C, H>,
     ) -> Run {
         let max_depth = self.depth.map(|depth| depth as u64);
-        let mut settings = Settings::from(Options { threads: self.threads, max_depth, ..Options::default() });
-        settings.depth_first = self.subject == Subject::DepthFirst;
-        let states = |checked: Result<(Outcome, _), String>| checked.expect("the options fit").0.distinct;
-        let packed = |model| states(actors::check_with(&Arc::new(model), &|_| true, &settings, &()));
+        let options = Options {
+            threads: self.threads,
+            max_depth,
+            depth_first: self.subject == Subject::DepthFirst,
+            ..Options::default()
+        };
+        let states = |checked: Result<Outcome, String>| checked.expect("the options fit").distinct;
+        let packed = |model| states(actors::check(&Arc::new(model), |_| true, &options, &()));
         let peer = |model: ActorModel<A, C, H>| {
             model.checker().threads(self.threads).target_max_depth(self.depth.unwrap_or(0))
         };
@@ -91,7 +95,7 @@ impl Job {
         match self.subject {
             Subject::Actors | Subject::DepthFirst => finish(packed(Actors::new(model))),
             Subject::History => finish(packed(declare(Actors::new(model)))),
-            Subject::Plain => finish(states(check_with(&Arc::new(Plain(model)), &|_| true, &settings, &()))),
+            Subject::Plain => finish(states(check(&Arc::new(Plain(model)), |_| true, &options, &()))),
             Subject::Bfs => finish(peer(model).spawn_bfs().join().unique_state_count() as u64),
             Subject::Dfs => finish(peer(model).spawn_dfs().join().unique_state_count() as u64),
         }

@@ -2,7 +2,7 @@
 
 use crate::{IS_OPTIMISED, bare};
 use clap::ValueEnum;
-use proofmark_check::{Options, Settings, Traversal, check_with, memory};
+use proofmark_check::{Options, Traversal, check, memory};
 use proofmark_vocabulary::{Checkable, Plain};
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
@@ -69,21 +69,24 @@ impl Subject {
 
 /// Checks all properties. For an `eventually`, that is more work than the peers do, since they find no cycles.
 fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
-    let mut settings = Settings::from(Options { threads, memory: memory::safe_share(), ..Options::default() });
-    settings.depth_first = subject == Subject::DepthFirst;
-    settings.chooses_search = subject == Subject::Test;
-    settings.is_test = subject == Subject::Test;
-    settings.is_optimised = IS_OPTIMISED;
-    settings.shares_memory = subject == Subject::Test;
-    settings.options.fail_fast = subject == Subject::Test;
-    let checked = check_with(&Arc::new(Plain(model)), &|_| true, &settings, &());
-    let (outcome, comparison) = checked.expect("the settings fit");
+    let options = Options {
+        threads,
+        memory: memory::safe_share(),
+        fail_fast: subject == Subject::Test,
+        depth_first: subject == Subject::DepthFirst,
+        chooses_search: subject == Subject::Test,
+        is_test: subject == Subject::Test,
+        is_optimised: IS_OPTIMISED,
+        shares_memory: subject == Subject::Test,
+        ..Options::default()
+    };
+    let outcome = check(&Arc::new(Plain(model)), |_| true, &options, &()).expect("the options fit");
     assert_eq!(outcome.cut, None);
     for property in &outcome.properties {
         assert!(property.counterexample().is_none(), "`{}` is violated", property.name);
     }
     if subject == Subject::DepthFirst {
-        assert_eq!(comparison.traversal, Traversal::DepthFirst);
+        assert_eq!(outcome.traversal, Traversal::DepthFirst);
     }
     outcome.distinct
 }

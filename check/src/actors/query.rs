@@ -3,22 +3,22 @@
 use super::digest::Scope;
 use super::{Actors, CheckableActor, CheckableHistory, pack};
 use crate::check::check_as;
-use crate::control::{Settings, Watch};
+use crate::control::{Options, Watch};
 use crate::model::{Query, with_query};
-use crate::results::{Comparison, Outcome};
+use crate::results::Outcome;
 use std::sync::Arc;
 
-/// Checks like [`check_with`](super::check_with), and obeys the query.
+/// Checks like [`check`](super::check), and obeys the query.
 ///
 /// # Errors
-/// If the settings do not fit the model.
+/// If the options do not fit the model.
 pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
     actors: &Arc<Actors<A, C, H>>,
     query: &Arc<Query>,
     selected: &dyn Fn(&str) -> bool,
-    settings: &Settings,
+    options: &Options,
     watch: &dyn Watch,
-) -> Result<(Outcome, Comparison), String> {
+) -> Result<Outcome, String> {
     let (packed, any) = pack(actors, Scope::Process);
-    check_as(&packed, &with_query(&any, query), selected, settings, watch)
+    check_as(&packed, &with_query(&any, query), selected, options, watch)
 }

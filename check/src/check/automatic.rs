@@ -6,13 +6,12 @@
 
 use super::depth_first::judge;
 use super::probes::Probes;
-use super::{Check, Record};
+use super::{Abandoned, Check};
 use crate::identity::ALL_COMPARED;
 use crate::liveness::GraphClaim;
-use crate::results::{Comparison, Cut, Outcome, Traversal};
+use crate::results::{Cut, Outcome, Traversal};
 use crate::search::{ALL_TESTED, AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
 use proofmark_vocabulary::Describe;
-use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
 /// The search whose result counts.
@@ -20,7 +19,7 @@ pub(super) enum Winner {
     /// The breadth-first search has ended at this limit, or is complete.
     BreadthFirst(Option<Cut>),
     /// The depth-first search is complete and has found no violation, or it was interrupted.
-    DepthFirst(Box<(Outcome, Comparison)>),
+    DepthFirst(Box<Outcome>),
 }
 
 /// The end of the turns that the searches take.
@@ -52,13 +51,12 @@ struct Spent {
 impl Check<'_> {
     /// Returns whether a depth-first search may join the breadth-first one.
     pub(super) fn may_choose(&self) -> bool {
-        let settings = self.settings;
-        let options = &settings.options;
+        let options = self.options;
         // The order decides which states a limit leaves out, and which of an orbit's representatives are counted.
         let is_limited = options.max_states.is_some() || options.max_depth.is_some() || options.timeout.is_some();
         let depends_on_order = is_limited || options.symmetry || self.any.hash_omits().is_some();
-        let would_gain = !settings.exact && options.tolerated.is_empty();
-        settings.chooses_search && !settings.depth_first && would_gain && !depends_on_order
+        let would_gain = !options.exact && options.tolerated.is_empty();
+        options.chooses_search && !options.depth_first && would_gain && !depends_on_order
     }
 
     /// Runs a breadth-first search that has this stepper, and lets a depth-first one join it if the model is large.
@@ -66,7 +64,7 @@ impl Check<'_> {
         &self,
         breadth: &mut BreadthFirst<'_>,
         stepper: &dyn AnyStepper,
-        record: &RefCell<Record>,
+        abandoned: &Abandoned,
     ) -> Result<Winner, Failed> {
         if let Halt::Ended(cut) = breadth.run_until(Pause::Found(FIRST_STATES))? {
             return Ok(Winner::BreadthFirst(cut));
@@ -78,11 +76,11 @@ impl Check<'_> {
         match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, budget))? {
             Turns::Won(winner) => Ok(winner),
             Turns::Violation(lead, owed) => {
-                record.borrow_mut().lead = Some(lead);
+                *abandoned.borrow_mut() = Some(lead);
                 self.seek_shortest(breadth, owed)
             }
             Turns::Withdrawn(lead) => {
-                record.borrow_mut().lead = lead;
+                *abandoned.borrow_mut() = lead;
                 breadth.run().map(Winner::BreadthFirst)
             }
         }
@@ -91,7 +89,7 @@ impl Check<'_> {
     /// Continues a breadth-first search after a depth-first one has found a violation. If one violation suffices, the
     /// search gives up once it has made a fixed effort and has had the time that it is `owed`.
     pub(super) fn seek_shortest(&self, breadth: &mut BreadthFirst<'_>, owed: Duration) -> Result<Winner, Failed> {
-        if !self.settings.options.fail_fast {
+        if !self.options.fail_fast {
             return breadth.run().map(Winner::BreadthFirst);
         }
 
@@ -107,11 +105,11 @@ impl Check<'_> {
     }
 
     fn budget(&self) -> Budget {
-        let is_memory_costly = self.settings.is_optimised && self.any.has_heap_states();
+        let is_memory_costly = self.options.is_optimised && self.any.has_heap_states();
         Budget {
             max_archived: if is_memory_costly { 8_192 } else { ALL_COMPARED as u64 },
-            ordinary_states: if self.settings.is_optimised { 5_000_000 } else { 500_000 },
-            skips_turns: self.settings.skips_turns,
+            ordinary_states: if self.options.is_optimised { 5_000_000 } else { 500_000 },
+            skips_turns: self.options.skips_turns,
         }
     }
 }
@@ -169,9 +167,8 @@ fn take_turns(
         *steps += earlier;
     }
     Ok(match judge(depth, cut, all_witnessed, of_graph)? {
-        Ok((outcome, comparison)) if matches!(outcome.cut, None | Some(Cut::Interrupted)) => {
-            let comparison = Comparison { traversal: Traversal::DepthFirst, ..comparison };
-            Turns::Won(Winner::DepthFirst(Box::new((outcome, comparison))))
+        Ok(outcome) if matches!(outcome.cut, None | Some(Cut::Interrupted)) => {
+            Turns::Won(Winner::DepthFirst(Box::new(Outcome { traversal: Traversal::DepthFirst, ..outcome })))
         }
         Ok(_) => Turns::Withdrawn(None),
         Err(lead) => Turns::Withdrawn(Some(lead)),

@@ -1,12 +1,12 @@
 //! A check that begins depth first, and continues breadth first if that finds something.
 
 use crate::collections::distinct::equal;
-use crate::control::{Engine, Settings};
+use crate::control::{Engine, Options};
 use crate::liveness::GraphClaim;
 use crate::model::behaviour::Replay;
 use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order, OrderedModel, Unsteady, repeat_step, successors};
 use crate::paths::{ModelPanic, Panicked};
-use crate::results::{Compared, Comparison, Counterexample, Cut, Finding, Outcome, Traversal};
+use crate::results::{Compared, Counterexample, Cut, Finding, Outcome, Traversal};
 use crate::runtime::panics::isolate;
 use crate::search::recheck::complete_sample;
 use crate::search::{AnyStepper, DepthFirst, Descent, Failed, Lead, Observed, SearchState, evaluation};
@@ -15,19 +15,19 @@ use proofmark_vocabulary::{Describe, Model};
 use std::time::{Duration, Instant};
 
 /// Returns the search with which a check begins if it is asked to search depth first.
-pub(super) fn choose(any: &AnyModel, settings: &Settings, claims: &Claims<AnyModel>) -> Traversal {
-    match &settings.options {
-        options if options.engine != Engine::Native => Traversal::BreadthFirstForEngine,
-        options if options.max_depth.is_some() => Traversal::BreadthFirstForDepthLimit,
+pub(super) fn choose(any: &AnyModel, options: &Options, claims: &Claims<AnyModel>) -> Traversal {
+    match options {
+        _ if options.engine != Engine::Native => Traversal::BreadthFirstForEngine,
+        _ if options.max_depth.is_some() => Traversal::BreadthFirstForDepthLimit,
         // There might be no time left for the search that shows a violation.
-        options if options.timeout.is_some() && claims.needs_graph() => Traversal::BreadthFirstForLiveness,
-        _ if any.hash_omits().is_some() && !settings.exact => Traversal::BreadthFirstForPartialHash,
+        _ if options.timeout.is_some() && claims.needs_graph() => Traversal::BreadthFirstForLiveness,
+        _ if any.hash_omits().is_some() && !options.exact => Traversal::BreadthFirstForPartialHash,
         _ => Traversal::DepthFirst,
     }
 }
 
 /// The outcome of a depth-first search, or the reason to search breadth first.
-type Descended = Result<(Outcome, Comparison), Lead>;
+type Descended = Result<Outcome, Lead>;
 
 /// Searches depth first from the initial states.
 pub(super) fn descend(
@@ -55,7 +55,7 @@ pub(super) fn judge(
         complete_sample(&mut search, u64::MAX)?;
     }
     let mut observed = Observed::default();
-    let (mut outcome, comparison) = evaluation::outcome(search, cut, witnessed, of_graph, &mut observed)?;
+    let mut outcome = evaluation::outcome(search, cut, witnessed, of_graph, &mut observed)?;
     if let Some(&claim) = observed.violated.first() {
         return Ok(Err(Lead::Lasso { claim }));
     }
@@ -68,7 +68,7 @@ pub(super) fn judge(
     // These depend on the order of the search.
     outcome.depth = 0;
     outcome.actions.iter_mut().for_each(|action| action.distinct = None);
-    Ok(Ok((outcome, comparison)))
+    Ok(Ok(outcome))
 }
 
 /// Adds the lead of a depth-first search to the result of the breadth-first search after it, unless that has shown the
@@ -76,24 +76,19 @@ pub(super) fn judge(
 ///
 /// # Panics
 /// If the lead is a panic of the model, or cannot be repeated.
-pub(super) fn complete(
-    any: &AnyModel,
-    claims: &Claims<AnyModel>,
-    lead: Lead,
-    (outcome, comparison): &mut (Outcome, Comparison),
-) {
+pub(super) fn complete(any: &AnyModel, claims: &Claims<AnyModel>, lead: Lead, outcome: &mut Outcome) {
     // A search that was to end at the first violation has all that was asked for.
     let has_enough = outcome.cut == Some(Cut::FirstViolation)
         && outcome.properties.iter().any(|property| property.counterexample().is_some());
-    comparison.traversal = match lead {
+    outcome.traversal = match lead {
         Lead::TooDeep => Traversal::BreadthFirstAfterLongPath,
         Lead::Inconclusive if claims.needs_graph() => Traversal::BreadthFirstForLiveness,
         Lead::Inconclusive => Traversal::BreadthFirst,
         Lead::Lasso { claim } => {
             // The two graphs differ, so one of the searches has merged states. Only an exact one cannot have.
             let is_contradicted = outcome.cut.is_none() && outcome.properties[claim].counterexample().is_none();
-            if is_contradicted && comparison.compared == Compared::Sample {
-                distrust(outcome, comparison);
+            if is_contradicted && outcome.comparison.compared == Compared::Sample {
+                distrust(outcome);
             }
             Traversal::BreadthFirstAfterViolation
         }
@@ -109,7 +104,7 @@ pub(super) fn complete(
         }
         Lead::Violation { claim, path } => {
             if outcome.cut.is_none() {
-                distrust(outcome, comparison);
+                distrust(outcome);
             }
             let found = rebuild(any, &path).and_then(|trace| shrink(any.original(), claims.name(claim), trace));
             outcome.properties[claim].finding = Finding::Violated(Box::new(found.unwrap_or_else(|why| why.give_up())));
@@ -130,7 +125,7 @@ fn outweighs(outcome: &Outcome, panicked: &Panicked) -> bool {
 }
 
 /// Makes the result of a search incomplete that has ended without the violation that the depth-first one found.
-fn distrust(outcome: &mut Outcome, comparison: &mut Comparison) {
+fn distrust(outcome: &mut Outcome) {
     for property in &mut outcome.properties {
         match property.finding {
             Finding::Holds if property.kind == "can" => {}
@@ -140,7 +135,7 @@ fn distrust(outcome: &mut Outcome, comparison: &mut Comparison) {
     }
     outcome.cut = Some(Cut::States(outcome.distinct));
     let why = "the breadth-first search has taken different states for one; try --exact, and no --symmetry";
-    comparison.unresolved = Some(why.to_owned());
+    outcome.comparison.unresolved = Some(why.to_owned());
 }
 
 /// Returns the behaviour with these states, in terms of the model that `any` packs.

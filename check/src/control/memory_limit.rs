@@ -1,6 +1,6 @@
 //! The memory limit of a test, for work that is no search of this crate.
 
-use super::Settings;
+use super::Options;
 use crate::runtime::memory::Share;
 
 /// The resident memory to which a test may grow its process.
@@ -21,9 +21,9 @@ impl MemoryLimit {
         Self::with(stated, false)
     }
 
-    /// Returns the limit that a search with these settings has, or else the default.
-    pub fn of(settings: &Settings) -> Self {
-        Self::with(settings.options.memory, settings.shares_memory)
+    /// Returns the limit that a search with these options has, or else the default.
+    pub fn of(options: &Options) -> Self {
+        Self::with(options.memory, options.shares_memory)
     }
 
     fn with(limit: Option<u64>, is_shared: bool) -> Self {
@@ -38,9 +38,9 @@ impl MemoryLimit {
     }
 
     /// Gives a search the initial limit.
-    pub fn apply_to(&self, settings: &mut Settings) {
-        settings.options.memory = self.initial;
-        settings.shares_memory = self.share.is_some();
+    pub fn apply_to(&self, options: &mut Options) {
+        options.memory = self.initial;
+        options.shares_memory = self.share.is_some();
     }
 
     /// Returns the limit while no other process grows. It is `u64::MAX` if the platform does not report its memory.

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-/// Options of a search. By default, only memory and threads are limited.
+/// Options of a search. Complete a value with `..Options::default()`, which sets no limit.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent switches")]
 pub struct Options {
     /// The search engine.
     pub engine: Engine,
@@ -25,40 +26,26 @@ pub struct Options {
     pub fail_fast: bool,
     /// Properties whose failure does not end a `fail_fast` search: those that the bound expects to fail.
     pub tolerated: Vec<String>,
-}
-
-/// All settings of a search. Unlike [`Options`], this type may get further fields.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent switches")]
-pub struct Settings {
-    /// The engine and the limits.
-    pub options: Options,
     /// Whether all states are kept in memory and compared with `==`, even if the model declares that its `Hash` omits
     /// variables. By default, a large search compares only a sample.
     pub exact: bool,
     /// Whether the search is depth first. That is faster and needs less memory if states own memory on the heap, but
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
-    /// breadth-first search. [`Comparison::traversal`](crate::Comparison::traversal) says which search has the result.
+    /// breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search has the result.
     pub depth_first: bool,
     /// Whether a depth-first search may join the breadth-first one after a few states. The verdict is the same, but a
     /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
-    #[doc(hidden)]
     pub chooses_search: bool,
-    /// Whether that depth-first search then runs alone until it ends. The work then does not depend on the machine's load.
-    #[doc(hidden)]
+    /// Whether that depth-first search runs alone until it ends, so that the machine's load does not change the work.
     pub skips_turns: bool,
     /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.
     /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
-    #[doc(hidden)]
     pub is_test: bool,
     /// Whether the model was compiled with optimisation. A test then keeps fewer of its first states, since their
     /// memory would cost a large model more time than a second pass costs a small one.
-    #[doc(hidden)]
     pub is_optimised: bool,
     /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other
     /// processes may claim too. The search then lowers it as they grow.
-    #[doc(hidden)]
     pub shares_memory: bool,
 }
 
@@ -94,14 +81,6 @@ impl Default for Options {
             timeout: None,
             fail_fast: false,
             tolerated: Vec::new(),
-        }
-    }
-}
-
-impl From<Options> for Settings {
-    fn from(options: Options) -> Self {
-        Self {
-            options,
             exact: false,
             depth_first: false,
             chooses_search: false,

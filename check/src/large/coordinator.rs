@@ -11,10 +11,11 @@ use super::rebuild::add_witnessed;
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
 use crate::collections::compact;
+use crate::control::Options;
 use crate::identity::collision_probability;
 use crate::model::{Order, Unsteady};
 use crate::paths::IndexPath;
-use crate::results::{Collision, Compared, Comparison, Cut, Outcome};
+use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
 use crate::search::recheck::{Rechecked, recheck};
 use crate::search::{Child, Failed, Initial, Observed, SearchState, evaluation, initial_states};
 use proofmark_vocabulary::Describe;
@@ -101,13 +102,17 @@ impl<'a> Coordinator<'a> {
                 *count = all.get(*kind).copied().unwrap_or(*count);
             }
         }
-        let width = search.options.fingerprint;
-        let (mut outcome, _) = evaluation::outcome(search, cut, witnessed, &[], observed)?;
+        let Options { fingerprint: width, depth_first, .. } = *search.options;
+        let mut outcome = evaluation::outcome(search, cut, witnessed, &[], observed)?;
         outcome.elapsed += self.earlier.0;
         outcome.collision_probability = match self.comparison.compared {
             Compared::All => 0.0,
             _ => collision_probability(outcome.distinct, width),
         };
+        outcome.comparison = self.comparison.clone();
+        if depth_first {
+            outcome.traversal = Traversal::BreadthFirstForScale;
+        }
         Ok(outcome)
     }
 
@@ -145,8 +150,8 @@ impl<'a> Coordinator<'a> {
         let _ = self.tell(&Command::End(outcome.as_ref().err().cloned()));
         let resources =
             Resources { processes: self.worker.size(), resumed_states: self.resumed_states, ..self.resources };
-        let Self { failure, comparison, saved_states, .. } = self;
-        Ok(Searched { outcome: outcome?, failure, comparison, resources, saved_states })
+        let Self { failure, saved_states, .. } = self;
+        Ok(Searched { outcome: outcome?, failure, resources, saved_states })
     }
 
     fn cut_by(&mut self, halt: Halt, search: &SearchState<'_>) -> Cut {

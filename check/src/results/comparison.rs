@@ -1,14 +1,11 @@
-//! The method by which a search compared states, and its doubts about hashes, symmetry and the boundary.
+//! The method by which a search compared states, and its doubts about hashes and symmetry.
 
-use super::outcome::Step;
-use super::traversal::Traversal;
-use crate::display::state_text::{self, value_on_one_line};
+use crate::display::state_text;
 use crate::display::text::abridge;
 use serde::{Deserialize, Serialize};
 use std::fmt::{self, Debug};
 
-/// The method by which a search compared states, and the results that [`Outcome`](crate::Outcome) has no fields for.
-/// Serialised, it is the field `comparison` of `--format json`.
+/// The method by which a search compared states, and what it found out about their hashes and their symmetry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {
@@ -26,16 +23,6 @@ pub struct Comparison {
     /// The evidence against the model's symmetry. The outcome is then that of a search without the reduction.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asymmetry: Option<Asymmetry>,
-    /// The liveness properties that are unknown because of the boundary.
-    #[serde(skip)]
-    pub undecided: Vec<Undecided>,
-    /// The search whose result this is.
-    #[serde(skip)]
-    pub traversal: Traversal,
-    /// Whether a depth-first search was not asked for, and would probably be faster.
-    #[doc(hidden)]
-    #[serde(skip)]
-    pub favours_depth_first: bool,
 }
 
 /// The states that a search has compared with `==`.
@@ -81,33 +68,6 @@ impl Asymmetry {
             format!("the model is not symmetric: these states have the same representative, but {}:", self.difference);
         let states = self.states.iter().map(|state| format!("  {}", abridge(state, LONGEST_LINE)));
         std::iter::once(finding).chain(states).collect()
-    }
-}
-
-/// A liveness property that is pending in a state from which the checker has found no way to its goal, within the
-/// boundary or beyond it. The property is neither violated nor known to hold.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Undecided {
-    /// The property's name.
-    pub property: String,
-    /// A shortest path to that state.
-    pub steps: Vec<Step>,
-    /// Whether a panic of the model ended a path from that state.
-    pub has_panicked: bool,
-}
-
-impl fmt::Display for Undecided {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = self.steps.last().map(|step| value_on_one_line(&step.state)).unwrap_or_default();
-        write!(
-            f,
-            "the goal of `{}` is out of reach within the boundary, and was not found in up to {PROBE_STEPS} steps \
-             beyond it, from the state {}{}",
-            self.property,
-            abridge(&state, 200),
-            if self.has_panicked { "; a panic of the model ended some of these paths" } else { "" }
-        )
     }
 }
 
@@ -182,6 +142,3 @@ impl Collision {
 
 /// Longer lines are cut for the screen. The JSON output has all of them.
 const LONGEST_LINE: usize = 2000;
-
-/// Number of steps on the longest path that looks for a goal beyond the boundary.
-pub(crate) const PROBE_STEPS: usize = 100;

@@ -1,11 +1,12 @@
 //! Results of a search.
 
+use super::{Comparison, Traversal, Undecided};
 use proofmark_vocabulary::{Describe, Value};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// Result of a search, exhaustive or not.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Outcome {
     /// Reason why the search was not exhaustive; `None` if it was.
     pub cut: Option<Cut>,
@@ -29,6 +30,15 @@ pub struct Outcome {
     pub properties: Vec<PropertyOutcome>,
     /// The kinds of action, in the model's order; empty for a model that names none.
     pub actions: Vec<ActionCoverage>,
+    /// The method by which states were compared. If [`Comparison::unresolved`] has a reason, the cut is
+    /// [`Cut::States`].
+    pub comparison: Comparison,
+    /// The liveness properties that are unknown because of the boundary.
+    pub undecided: Vec<Undecided>,
+    /// The search whose result this is.
+    pub traversal: Traversal,
+    /// Whether a depth-first search was not asked for, and would probably be faster.
+    pub favours_depth_first: bool,
 }
 
 /// Reason why a search ended before it was exhaustive.
@@ -75,7 +85,7 @@ pub enum Finding {
     /// the model's boundary decides a property of behaviours.
     Unmet,
     /// The search was cut before it decided the property, or the boundary leaves it
-    /// [undecided](crate::Undecided).
+    /// [undecided](Undecided).
     Unknown,
 }
 

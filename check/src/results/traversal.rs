@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 /// The search that has produced an outcome. All but the first follow from
-/// [`Settings::depth_first`](crate::Settings::depth_first).
+/// [`Options::depth_first`](crate::Options::depth_first).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -34,6 +34,11 @@ pub enum Traversal {
 }
 
 impl Traversal {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    pub(super) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
     /// Returns a sentence for the user; `None` for the default search.
     pub fn remark(self) -> Option<&'static str> {
         Some(match self {

@@ -2,7 +2,7 @@
 
 use super::outcome::{Counterexample, Cut, Finding, NO_GOAL, Outcome};
 use super::source_location::Place;
-use super::{Comparison, counterexample_file};
+use super::{Comparison, Traversal, Undecided, counterexample_file};
 use crate::collections::compact;
 use crate::control::Engine;
 use crate::runtime::memory;
@@ -65,6 +65,7 @@ pub struct CheckRequest {
 
 /// Result of checking one model at one bound. Serialised, it is a line of `--format json`.
 #[derive(Clone, Debug, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an independent fact about the check")]
 pub struct Judgement {
     /// The model's name.
     pub model: String,
@@ -110,6 +111,17 @@ pub struct Judgement {
     pub actions: Vec<JudgedAction>,
     /// Each reason for *vacuous*, as a sentence.
     pub vacuities: Vec<String>,
+    /// The method by which states were compared.
+    pub comparison: Comparison,
+    /// The search whose result this is.
+    #[serde(skip_serializing_if = "Traversal::is_default")]
+    pub traversal: Traversal,
+    /// The liveness properties that are unknown because of the boundary.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub undecided: Vec<Undecided>,
+    /// Whether a depth-first search was not asked for, and would probably be faster.
+    #[serde(skip)]
+    pub favours_depth_first: bool,
 }
 
 /// Result for one property.
@@ -161,15 +173,10 @@ impl CheckRequest {
 }
 
 impl Judgement {
-    /// Judges an outcome. `id` returns the ID of a property's counterexample, and `stated` the source location of a
-    /// property with a given name and kind.
-    pub fn new(
-        request: &CheckRequest,
-        outcome: Outcome,
-        peak_memory_bytes: u64,
-        id: impl Fn(&str, &Counterexample) -> String,
-        stated: impl Fn(&str, &str) -> Option<Place>,
-    ) -> Self {
+    /// Judges an outcome. `stated` returns the source location of a property with a given name and kind.
+    pub fn new(mut request: CheckRequest, outcome: Outcome, stated: &dyn Fn(&str, &str) -> Option<Place>) -> Self {
+        request.symmetry &= outcome.comparison.asymmetry.is_none();
+
         // The engine of `checker!` relies on the order: first one reason for each unmet property, then the others.
         let mut vacuities = Vec::new();
         let has_no_states = outcome.cut.is_none() && outcome.distinct == 0;
@@ -181,7 +188,8 @@ impl Judgement {
                 let (verdict, counterexample) = match property.finding {
                     Finding::Violated(found) => {
                         let verdict = if expected { PropertyVerdict::Expected } else { PropertyVerdict::Violated };
-                        (verdict, Some(KeptCounterexample { id: id(&property.name, &found), behaviour: *found }))
+                        let id = counterexample_file::id(&request, &property.name, &found);
+                        (verdict, Some(KeptCounterexample { id, behaviour: *found }))
                     }
                     Finding::Holds | Finding::Unmet if has_no_states => (PropertyVerdict::Unmet, None),
                     Finding::Unmet if expected && property.kind == "can" => (PropertyVerdict::Expected, None),
@@ -220,6 +228,8 @@ impl Judgement {
         } else {
             Verdict::Vacuous
         };
+        let limit = outcome.cut.as_ref().map(ToString::to_string);
+        let undecided = outcome.undecided.first().map(ToString::to_string);
         Self {
             model: request.model.clone(),
             bound: request.bound.clone(),
@@ -234,13 +244,13 @@ impl Judgement {
             verdict,
             complete: outcome.cut.is_none(),
             interrupted: outcome.cut == Some(Cut::Interrupted),
-            cut: outcome.cut.map(|cut| cut.to_string()),
+            cut: outcome.comparison.unresolved.clone().or(limit).or(undecided),
             generated: outcome.generated,
             distinct: outcome.distinct,
             depth: outcome.depth,
             left_boundary: outcome.left_boundary,
             seconds: outcome.elapsed.as_secs_f64(),
-            peak_memory_bytes,
+            peak_memory_bytes: memory::high_water(),
             state_bytes: outcome.state_bytes,
             collision_probability: outcome.collision_probability,
             properties,
@@ -254,23 +264,11 @@ impl Judgement {
                 })
                 .collect(),
             vacuities,
+            comparison: outcome.comparison,
+            undecided: outcome.undecided,
+            traversal: outcome.traversal,
+            favours_depth_first: outcome.favours_depth_first,
         }
-    }
-
-    /// Judges the results of [`check_with`](crate::check_with), with the IDs of [`counterexample_file::id`].
-    pub fn of_search(
-        mut request: CheckRequest,
-        outcome: Outcome,
-        comparison: &Comparison,
-        stated: &dyn Fn(&str, &str) -> Option<Place>,
-    ) -> Self {
-        request.symmetry &= comparison.asymmetry.is_none();
-        let id = |property: &str, found: &Counterexample| counterexample_file::id(&request, property, found);
-        let mut judgement = Self::new(&request, outcome, memory::high_water(), id, stated);
-
-        let undecided = comparison.undecided.first().map(ToString::to_string);
-        judgement.cut = comparison.unresolved.clone().or(judgement.cut).or(undecided);
-        judgement
     }
 
     /// Returns the depth, unless a depth-first search has left it unknown.

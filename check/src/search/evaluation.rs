@@ -29,10 +29,11 @@ pub(crate) fn outcome(
     witnessed: Vec<Vec<(&'static str, u64)>>,
     of_behaviours: &[GraphClaim],
     observed: &mut Observed,
-) -> Result<(Outcome, Comparison), Failed> {
+) -> Result<Outcome, Failed> {
     let graph = search.graph.take();
     let mut properties = safety(&search, witnessed, cut.is_none())?;
-    let mut comparison = Comparison { compared: search.compared(), ..Comparison::default() };
+    let compared = search.compared();
+    let mut undecided = Vec::new();
     let is_settled = cut == Some(Cut::FirstViolation) && search.first_violation().is_some();
     if let Some(mut graph) = graph.filter(|_| !is_settled) {
         let has_paths = graph.roots.is_none();
@@ -41,7 +42,7 @@ pub(crate) fn outcome(
         if has_paths || shortage.is_none() {
             let initial = graph.roots.clone().unwrap_or_else(|| first_states(&graph, &search));
             let judged = Liveness { graph: &graph, initial, has_paths, claims: of_behaviours, search: &search };
-            let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut comparison.undecided)?;
+            let stopped = judged.judge(&mut properties, cut.is_none(), observed, &mut undecided)?;
             cut = after_judging(cut, stopped);
         }
     }
@@ -53,7 +54,7 @@ pub(crate) fn outcome(
         distinct: Some(distinct),
         switched_off: switched_off.contains(&name),
     });
-    let outcome = Outcome {
+    Ok(Outcome {
         cut,
         generated: search.tally.generated,
         distinct: search.distinct,
@@ -61,14 +62,16 @@ pub(crate) fn outcome(
         left_boundary: search.tally.left_boundary,
         state_bytes: search.any.state_bytes() as u64,
         elapsed: search.elapsed(),
-        collision_probability: match comparison.compared {
+        collision_probability: match compared {
             Compared::All => 0.0,
             _ => collision_probability(search.distinct, search.options.fingerprint),
         },
         properties,
         actions: actions.collect(),
-    };
-    Ok((outcome, comparison))
+        comparison: Comparison { compared, ..Comparison::default() },
+        undecided,
+        ..Outcome::default()
+    })
 }
 
 /// Returns the reason why a check has ended, given that of its search and that of the judging of its graph.

@@ -368,6 +368,7 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
                 switched_off: switched_off.contains(&name),
             })
             .collect(),
+        ..Outcome::default()
     })
 }
 

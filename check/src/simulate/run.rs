@@ -278,6 +278,8 @@ impl Simulation<'_> {
             (cut, 1) => format!("{cut} after 1 random walk"),
             (cut, walks) => format!("{cut} after {walks} random walks"),
         };
+        let hash_omits = plan.model.hash_omits();
+        let compared = if hash_omits.is_some() { Compared::None } else { Compared::Sample };
         let outcome = Outcome {
             cut: Some(cut),
             generated: totals.started + totals.steps,
@@ -289,6 +291,8 @@ impl Simulation<'_> {
             collision_probability: 0.0,
             properties: properties.collect(),
             actions: actions.collect(),
+            comparison: Comparison { compared, hash_omits, collision, ..Comparison::default() },
+            ..Outcome::default()
         };
         let summary = Summary {
             seed: plan.walks.seed,
@@ -297,10 +301,7 @@ impl Simulation<'_> {
             distinct_is_estimate: totals.states.is_estimate(),
             violations: minimised.into_values().collect(),
         };
-        let hash_omits = plan.model.hash_omits();
-        let compared = if hash_omits.is_some() { Compared::None } else { Compared::Sample };
-        let comparison = Comparison { compared, hash_omits, collision, ..Comparison::default() };
-        Simulated { outcome, reason, comparison, summary }
+        Simulated { outcome, reason, summary }
     }
 }
 

@@ -4,9 +4,10 @@ mod random;
 
 use crate::automatic::of_test;
 use crate::large::processes::Processes;
+use crate::without_method;
 use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::large::{Disk, Plan};
-use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Settings, Traversal, check_with, panics};
+use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Traversal, check, panics};
 use random::System;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
@@ -14,17 +15,14 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
-use std::time::Duration;
 
 /// Returns what must not depend on how states are represented.
 fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", Outcome { elapsed: Duration::ZERO, state_bytes: 0, collision_probability: 0.0, ..outcome.clone() })
+    format!("{:#?}", Outcome { state_bytes: 0, collision_probability: 0.0, ..without_method(outcome) })
 }
 
-fn exact(options: &Options) -> Settings {
-    let mut settings = Settings::from(options.clone());
-    settings.exact = true;
-    settings
+fn exact(options: &Options) -> Options {
+    Options { exact: true, ..options.clone() }
 }
 
 fn systems(count: u64) -> impl Iterator<Item = (System, Options)> {
@@ -42,11 +40,11 @@ fn random_systems_have_the_results_of_an_exact_search() {
     let (mut finished, mut violated) = (0, 0);
     for (system, options) in systems(120) {
         let model = Arc::new(system.model());
-        let (expected, _) = check_with(&model, &|_| true, &exact(&options), &()).unwrap();
-        let settings = if system.seed % 7 == 0 { exact(&options) } else { options.into() };
-        let (found, comparison) = actors::check_with(&model, &|_| true, &settings, &()).unwrap();
+        let expected = check(&model, |_| true, &exact(&options), &()).unwrap();
+        let options = if system.seed % 7 == 0 { exact(&options) } else { options };
+        let found = actors::check(&model, |_| true, &options, &()).unwrap();
         assert_eq!(result(&found), result(&expected), "{system:?}");
-        assert_eq!(comparison.compared, if settings.exact { Compared::All } else { Compared::Parts });
+        assert_eq!(found.comparison.compared, if options.exact { Compared::All } else { Compared::Parts });
         finished += usize::from(found.cut.is_none() && found.distinct > 20);
         violated += usize::from(matches!(found.properties[0].finding, Finding::Violated(_)));
     }
@@ -59,14 +57,13 @@ fn so_they_have_depth_first() {
     let mut finished = 0;
     for (system, options) in systems(120) {
         let model = Arc::new(system.model());
-        let (expected, _) = check_with(&model, &safety, &exact(&options), &()).unwrap();
-        let mut settings = Settings::from(options);
-        settings.depth_first = true;
+        let expected = check(&model, safety, &exact(&options), &()).unwrap();
+        let options = Options { depth_first: true, ..options };
         if expected.cut.is_some() {
             continue;
         }
-        let (found, comparison) = actors::check_with(&model, &safety, &settings, &()).unwrap();
-        let is_depth_first = comparison.traversal == Traversal::DepthFirst;
+        let found = actors::check(&model, safety, &options, &()).unwrap();
+        let is_depth_first = found.traversal == Traversal::DepthFirst;
         let depth = if is_depth_first { 0 } else { expected.depth };
         assert_eq!(result(&found), result(&Outcome { depth, ..expected }), "{system:?}");
         finished += usize::from(is_depth_first && found.distinct > 20);
@@ -78,10 +75,9 @@ fn so_they_have_depth_first() {
 fn a_long_counterexample_is_shrunk_in_the_original_model() {
     let greeters = alone((0..3).map(|_| Greeter(vec![1_u8, 2, 3])));
     let model = greeters.property(Expectation::Always, "one waits", |_, state| state.actor_states[0].len() < 6);
-    let mut settings = Settings::from(Options { max_states: Some(1_000), ..Options::default() });
-    settings.depth_first = true;
-    let (found, comparison) = actors::check_with(&Arc::new(model.into()), &|_| true, &settings, &()).unwrap();
-    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    let options = Options { max_states: Some(1_000), depth_first: true, ..Options::default() };
+    let found = actors::check(&Arc::new(model.into()), |_| true, &options, &()).unwrap();
+    assert_eq!(found.traversal, Traversal::DepthFirstCounterexample);
     assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 7);
 }
 
@@ -91,9 +87,9 @@ fn a_test_finds_a_deep_bug_in_a_huge_system() {
     let model = greeters.property(Expectation::Always, "one message waits", |_, state| {
         state.actor_states.iter().map(|received| received.len()).sum::<usize>() < 18
     });
-    let settings = of_test(Options { fail_fast: true, ..Options::default() });
-    let (found, comparison) = actors::check_with(&Arc::new(model.into()), &|_| true, &settings, &()).unwrap();
-    assert_eq!(comparison.traversal, Traversal::DepthFirstCounterexample);
+    let options = of_test(Options { fail_fast: true, ..Options::default() });
+    let found = actors::check(&Arc::new(model.into()), |_| true, &options, &()).unwrap();
+    assert_eq!(found.traversal, Traversal::DepthFirstCounterexample);
     assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 19);
 }
 
@@ -121,7 +117,7 @@ fn so_they_have_on_disk_on_several_processes_and_after_a_checkpoint() {
                 if first.cut == Some(Cut::Depth(3)) { search(1, Disk::Resume(path), &options) } else { first }
             }
         };
-        let (expected, _) = check_with(&model, &safety, &exact(&options), &()).unwrap();
+        let expected = check(&model, safety, &exact(&options), &()).unwrap();
         assert_eq!(result(&found), result(&expected), "{system:?}");
     }
 }
@@ -156,8 +152,8 @@ fn alone<A: CheckableActor>(actors: impl IntoIterator<Item = A>) -> ActorModel<A
 
 fn compare<A: CheckableActor>(model: Actors<A>, options: &Options) -> Outcome {
     let model = Arc::new(model);
-    let (found, _) = actors::check_with(&model, &|_| true, &options.clone().into(), &()).unwrap();
-    assert_eq!(result(&found), result(&check_with(&model, &|_| true, &exact(options), &()).unwrap().0));
+    let found = actors::check(&model, |_| true, options, &()).unwrap();
+    assert_eq!(result(&found), result(&check(&model, |_| true, &exact(options), &()).unwrap()));
     found
 }
 
@@ -221,7 +217,7 @@ fn histories_whose_hash_has_no_length_are_kept_apart() {
     let model = ActorModel::new((), Log(Vec::new()))
         .actor(Echo)
         .record_msg_in(|(), log, _| (log.0.len() < 40).then(|| Log(vec![0; log.0.len() + 1])));
-    let (found, _) = actors::check_with(&Arc::new(model.into()), &|_| true, &Settings::default(), &()).unwrap();
+    let found = actors::check(&Arc::new(model.into()), |_| true, &Options::default(), &()).unwrap();
     assert_eq!(found.distinct, 41);
 }
 
@@ -245,6 +241,6 @@ fn a_handler_that_is_not_deterministic_has_no_verdict() {
         }
     }
     let model = Arc::new(Actors::new(alone([Counter(0.into())])));
-    let text = panics::catch(|| actors::check_with(&model, &|_| true, &Settings::default(), &())).unwrap_err();
+    let text = panics::catch(|| actors::check(&model, |_| true, &Options::default(), &())).unwrap_err();
     assert!(text.contains("different results for the same state and action") && text.contains("action: "), "{text}");
 }

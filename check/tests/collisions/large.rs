@@ -26,7 +26,7 @@ fn the_hash_changes_no_result() {
         // From all states down to a few of them collide.
         let hashes = 1 + seed.pow(3) * 2999 / 19_u64.pow(3);
         let found = spilled(&Arc::new(graph().hashing(move |value| value % hashes)), 1 + seed as usize % 4);
-        assert_eq!(result(found.outcome), result(searched(&Arc::new(graph()), threads(1), false).0), "seed {seed}");
+        assert_eq!(result(&found.outcome), result(&searched(&Arc::new(graph()), threads(1), false)), "seed {seed}");
     }
 }
 
@@ -36,7 +36,10 @@ fn collisions_that_begin_deep_in_a_large_search_are_noticed() {
     let graph = Arc::new(Graph::square(SIDE).hashing(|at| if at / SIDE + at % SIDE > 600 { at & !1 } else { at }));
     for processes in [1, 3] {
         let found = spilled(&graph, processes);
-        assert_eq!((counts(&found.outcome), found.comparison.compared), ((SIDE * SIDE, None), Compared::Sample));
+        assert_eq!(
+            (counts(&found.outcome), found.outcome.comparison.compared),
+            ((SIDE * SIDE, None), Compared::Sample)
+        );
     }
 }
 
@@ -45,7 +48,7 @@ fn states_with_one_hash_and_one_text_make_the_search_incomplete() {
     let found = spilled(&Arc::new(Graph { text: Text::Hashed, ..Graph::square(5).hashing(|at| at.min(23)) }), 2);
     assert!(matches!(found.outcome.cut, Some(Cut::States(_))));
     assert!(matches!(found.outcome.properties[0].finding, Finding::Unknown));
-    assert!(found.comparison.unresolved.unwrap().ends_with("or search in memory"));
+    assert!(found.outcome.comparison.unresolved.unwrap().ends_with("or search in memory"));
 }
 
 #[test]
@@ -53,7 +56,7 @@ fn equal_states_with_different_texts_make_the_search_incomplete() {
     let ring = Graph { text: Text::NoiseFrom(0), ..Graph::new(|at| vec![(at + 1) % 5]).hashing(|_| 0) };
     let found = spilled(&Arc::new(ring), 2);
     assert!(matches!(found.outcome.cut, Some(Cut::States(_))));
-    assert!(found.comparison.unresolved.unwrap().contains("equal states have different Debug texts"));
+    assert!(found.outcome.comparison.unresolved.unwrap().contains("equal states have different Debug texts"));
 }
 
 /// The last state collides with one from before the first checkpoint, or the second with the first.
@@ -64,11 +67,11 @@ fn a_search_resumes_before_and_after_a_collision() {
         let (graph, directory) = (Arc::new(graph), tempfile::tempdir().unwrap());
         let shallow = Options { max_depth: Some(10), ..threads(1) };
         let first = with(&graph, 1, Disk::Checkpoint(directory.path().to_owned()), &shallow);
-        assert_eq!(first.comparison.collision.is_some(), is_known_at_checkpoint);
+        assert_eq!(first.outcome.comparison.collision.is_some(), is_known_at_checkpoint);
 
         let resumed = with(&graph, 2, Disk::Resume(directory.path().to_owned()), &threads(1));
         assert_eq!(counts(&resumed.outcome), (400, Some(38)));
-        assert!(resumed.comparison.collision.is_some());
+        assert!(resumed.outcome.comparison.collision.is_some());
         assert_eq!(resumed.resources.resumed_states.is_some(), is_known_at_checkpoint);
     }
 }

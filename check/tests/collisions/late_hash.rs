@@ -70,9 +70,9 @@ fn few_of_one_level(counters: &[u8]) -> bool {
 #[test]
 fn a_few_collisions_in_one_level_are_noticed() {
     let model = Arc::new(Plain(LateHash { may_set_flag: few_of_one_level }));
-    assert_eq!(counts(&searched(&model, threads(2), false).0).1, Some(18));
+    assert_eq!(counts(&searched(&model, threads(2), false)).1, Some(18));
 
-    let (shallow, _) = searched(&model, Options { max_depth: Some(20), ..threads(2) }, false);
+    let shallow = searched(&model, Options { max_depth: Some(20), ..threads(2) }, false);
     assert!(shallow.properties[0].counterexample().is_some());
 }
 
@@ -80,7 +80,7 @@ fn a_few_collisions_in_one_level_are_noticed() {
 fn a_single_collision_is_noticed_by_each_search() {
     let model = Arc::new(Plain(LateHash { may_set_flag: |counters| counters == [14, 15, 3, 2] }));
     let expected = (65_536 + 13 * 14, Some(35));
-    assert_eq!(counts(&searched(&model, threads(1), false).0), expected);
-    assert_eq!(counts(&crate::depth_first::search(&model, threads(2)).0), expected);
+    assert_eq!(counts(&searched(&model, threads(1), false)), expected);
+    assert_eq!(counts(&crate::depth_first::search(&model, threads(2))), expected);
     assert_eq!(counts(&spilled(&model, 1).outcome), expected);
 }

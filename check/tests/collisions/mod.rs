@@ -7,25 +7,23 @@ pub(crate) mod models;
 mod tally;
 mod timers;
 
+use crate::without_method;
 use models::{Graph, Text};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::state_space::{Space, Walk};
-use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, Settings, check_with};
+use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, check};
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-fn searched<D: Describe>(model: &Arc<D>, options: Options, exact: bool) -> (Outcome, Comparison) {
-    let mut settings = Settings::from(options);
-    settings.exact = exact;
-    check_with(model, &|_| true, &settings, &()).unwrap()
+fn searched<D: Describe>(model: &Arc<D>, options: Options, exact: bool) -> Outcome {
+    check(model, |_| true, &Options { exact, ..options }, &()).unwrap()
 }
 
-fn by_default<D: Describe>(model: D) -> (Outcome, Comparison) {
+fn by_default<D: Describe>(model: D) -> Outcome {
     searched(&Arc::new(model), Options::default(), false)
 }
 
@@ -40,8 +38,8 @@ fn counts(outcome: &Outcome) -> (u64, Option<usize>) {
 }
 
 /// Returns all of an outcome that must not depend on the hash.
-fn result(outcome: Outcome) -> String {
-    format!("{:#?}", Outcome { elapsed: Duration::ZERO, collision_probability: 0.0, ..outcome })
+fn result(outcome: &Outcome) -> String {
+    format!("{:#?}", Outcome { collision_probability: 0.0, ..without_method(outcome) })
 }
 
 /// Checks a model with each engine that gives a verdict, and counts its states with the others.
@@ -49,21 +47,21 @@ fn is_violated_in_every_engine<D: Describe>(model: D, states: u64, steps: usize)
     let model = Arc::new(model);
     for engine in [Engine::Native, Engine::Stateright] {
         for (count, exact) in [(1, false), (3, false), (1, true)] {
-            let (outcome, comparison) = searched(&model, Options { engine, ..threads(count) }, exact);
+            let outcome = searched(&model, Options { engine, ..threads(count) }, exact);
             assert_eq!(counts(&outcome), (states, Some(steps)), "{engine:?}");
-            assert_eq!((comparison.compared, outcome.collision_probability), (Compared::All, 0.0));
-            assert!(comparison.collision.is_some());
+            assert_eq!((outcome.comparison.compared, outcome.collision_probability), (Compared::All, 0.0));
+            assert!(outcome.comparison.collision.is_some());
         }
     }
     for count in [1, 3] {
-        let (outcome, comparison) = crate::depth_first::search(&model, threads(count));
+        let outcome = crate::depth_first::search(&model, threads(count));
         assert_eq!(counts(&outcome), (states, Some(steps)), "depth first");
-        assert!(comparison.compared == Compared::All && comparison.collision.is_some());
+        assert!(outcome.comparison.compared == Compared::All && outcome.comparison.collision.is_some());
     }
     for processes in [1, 2, 5] {
         let searched = large::spilled(&model, processes);
         assert_eq!(counts(&searched.outcome), (states, Some(steps)), "{processes} processes");
-        assert_eq!(searched.comparison.compared, Compared::All);
+        assert_eq!(searched.outcome.comparison.compared, Compared::All);
     }
     let any = AnyModel::new(Arc::clone(&model));
     let simulated = simulate(&any, &|_| true, &threads(2), &Walks::default(), &()).unwrap();
@@ -72,7 +70,7 @@ fn is_violated_in_every_engine<D: Describe>(model: D, states: u64, steps: usize)
     let mut space = Space::of(Arc::clone(&model));
     assert_eq!(space.look_around(100), (states as usize, true));
     assert!((0..space.met()).all(|id| space.find(space.fingerprint(id)) == Some(id)));
-    searched(&model, threads(1), false).1
+    searched(&model, threads(1), false).comparison
 }
 
 #[test]
@@ -117,10 +115,10 @@ proptest! {
         let goal = goal.filter(|_| !symmetry);
         let graph = || Graph { bad, goal, text, is_symmetric: symmetry, ..Graph::random(seed, size) };
         let options = Options { symmetry, max_states, ..threads(count) };
-        let (expected, comparison) = searched(&Arc::new(graph()), options.clone(), false);
-        prop_assert_eq!((comparison.compared, comparison.collision), (Compared::All, None));
-        let (found, _) = searched(&Arc::new(graph().hashing(move |value| value % hashes)), options, exact);
-        prop_assert_eq!(result(found), result(expected));
+        let expected = searched(&Arc::new(graph()), options.clone(), false);
+        prop_assert_eq!((expected.comparison.compared, &expected.comparison.collision), (Compared::All, &None));
+        let found = searched(&Arc::new(graph().hashing(move |value| value % hashes)), options, exact);
+        prop_assert_eq!(result(&found), result(&expected));
     }
 }
 
@@ -131,12 +129,12 @@ fn collisions_that_begin_deep_in_a_large_search_are_noticed_alike_on_any_number_
     let hashed = |at| if at / SIDE + at % SIDE == 700 && at % SIDE == 300 { at + SIDE - 1 } else { at };
     let graph = Arc::new(Graph { bad: 400 * SIDE + 300, ..Graph::square(SIDE).hashing(hashed) });
     let found = [1, 2, 5].map(|count| searched(&graph, threads(count), false));
-    for (outcome, comparison) in &found {
+    for outcome in &found {
         assert_eq!(counts(outcome), (SIDE * SIDE, Some(700)));
-        assert_eq!(comparison, &found[0].1);
+        assert_eq!(outcome.comparison, found[0].comparison);
     }
-    let (outcome, comparison) = by_default(Graph::square(SIDE));
-    assert_eq!((comparison.compared, comparison.collision), (Compared::Sample, None));
+    let outcome = by_default(Graph::square(SIDE));
+    assert_eq!((outcome.comparison.compared, outcome.comparison.collision), (Compared::Sample, None));
     assert!(outcome.collision_probability > 0.0);
 }
 
@@ -145,10 +143,9 @@ fn collisions_that_begin_deep_in_a_large_search_are_noticed_alike_on_any_number_
 fn a_collision_outside_the_sample_gives_no_false_lasso() {
     const SIDE: u64 = 600;
     let hashed = |at| if at == 500 * SIDE + 500 { 250 * SIDE + 251 } else { at };
-    let (outcome, comparison) =
-        by_default(Graph { goal: Some(SIDE * SIDE - 1), ..Graph::square(SIDE).hashing(hashed) });
+    let outcome = by_default(Graph { goal: Some(SIDE * SIDE - 1), ..Graph::square(SIDE).hashing(hashed) });
     assert_eq!(counts(&outcome), (SIDE * SIDE, None));
-    assert!(matches!(outcome.properties[1].finding, Finding::Holds) && comparison.collision.is_some());
+    assert!(matches!(outcome.properties[1].finding, Finding::Holds) && outcome.comparison.collision.is_some());
 }
 
 /// Returns a binary tree whose 131,072 leaves lead to the two numbers after them.
@@ -166,13 +163,13 @@ fn a_wide_level_with_few_collisions_has_a_sample() {
     // Of the leaves, one in fifty has the hash of its sibling.
     let graph = Arc::new(funnel().hashing(|at| if at > 1 << 17 && at % 50 == 0 { at - 1 } else { at }));
     let found = [1, 4].map(|count| searched(&graph, threads(count), false));
-    assert_eq!(counts(&found[0].0), ((1 << 18) + 1, None));
-    assert_eq!(found[0].1, found[1].1);
+    assert_eq!(counts(&found[0]), ((1 << 18) + 1, None));
+    assert_eq!(found[0].comparison, found[1].comparison);
 }
 
 #[test]
 fn a_narrow_level_after_a_wide_one_has_a_sample() {
-    let (outcome, _) = by_default(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
+    let outcome = by_default(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
     assert_eq!(counts(&outcome), ((1 << 18) + 1, Some(18)));
 }
 
@@ -186,14 +183,14 @@ fn a_round_that_the_hash_omits_is_noticed() {
         _ => Vec::new(),
     };
     let graph = Arc::new(Graph { bad: ROUND + 1, ..Graph::new(successors).hashing(|at| at % ROUND) });
-    assert_eq!(counts(&searched(&graph, Options::default(), false).0), (2 * ROUND, Some(18)));
+    assert_eq!(counts(&searched(&graph, Options::default(), false)), (2 * ROUND, Some(18)));
     assert_eq!(counts(&large::spilled(&graph, 3).outcome), (2 * ROUND, Some(18)));
 }
 
 /// The last state has the hash of the second one, which is no initial state.
 #[test]
 fn a_narrow_level_keeps_its_sample_while_wide_ones_are_thinned() {
-    let (outcome, _) = by_default(Graph::square(600).hashing(|at| if at == 600 * 600 - 1 { 1 } else { at }));
+    let outcome = by_default(Graph::square(600).hashing(|at| if at == 600 * 600 - 1 { 1 } else { at }));
     assert_eq!(counts(&outcome), (600 * 600, None));
 }
 
@@ -202,10 +199,10 @@ fn the_exact_mode_finds_one_collision_among_a_million_states_or_more() {
     let side = if is_deep() { 3163 } else { 1000 };
     let (bad, twin) = (500 * side + 600, 200 * side + 300);
     let graph = Graph { bad, ..Graph::square(side).hashing(move |at| if at == bad { twin } else { at }) };
-    let (outcome, comparison) = searched(&Arc::new(graph), Options::default(), true);
+    let outcome = searched(&Arc::new(graph), Options::default(), true);
     assert_eq!(counts(&outcome), (side * side, Some(1100)));
     assert_eq!(
-        comparison.collision.unwrap().states.into_iter().collect::<HashSet<_>>(),
+        outcome.comparison.collision.unwrap().states.into_iter().collect::<HashSet<_>>(),
         [bad, twin].map(|state| state.to_string()).into()
     );
 }
@@ -213,7 +210,7 @@ fn the_exact_mode_finds_one_collision_among_a_million_states_or_more() {
 /// Comparing each state with all others would take 10^10 comparisons, and the search would give up long before.
 #[test]
 fn states_that_all_collide_are_found_by_their_text() {
-    let (outcome, _) = by_default(Graph::square(320).hashing(|_| 0));
+    let outcome = by_default(Graph::square(320).hashing(|_| 0));
     assert_eq!(counts(&outcome), (320 * 320, None));
 
     let graph = Graph::new(|_| (0..20_000).collect()).hashing(|_| 0);
@@ -224,22 +221,22 @@ fn states_that_all_collide_are_found_by_their_text() {
 
 #[test]
 fn equal_states_whose_texts_begin_to_differ_are_counted_once() {
-    let (outcome, _) = by_default(Graph { text: Text::NoiseFrom(500), ..Graph::square(30).hashing(|_| 0) });
+    let outcome = by_default(Graph { text: Text::NoiseFrom(500), ..Graph::square(30).hashing(|_| 0) });
     assert_eq!(counts(&outcome), (900, None));
 
     // Here a state recurs only long after it was found.
     let ring = Graph { text: Text::NoiseFrom(0), ..Graph::new(|at| vec![if at < 3000 { at + 1 } else { 100 }]) };
-    assert_eq!(counts(&by_default(ring.hashing(|_| 0)).0), (3001, None));
+    assert_eq!(counts(&by_default(ring.hashing(|_| 0))), (3001, None));
 }
 
 #[test]
 fn too_many_states_that_only_equality_tells_apart_make_the_search_incomplete() {
     let graph = Arc::new(Graph { text: Text::Hashed, ..Graph::square(1000).hashing(|_| 0) });
     for engine in [Engine::Native, Engine::Stateright] {
-        let (outcome, comparison) = searched(&graph, Options { engine, ..Options::default() }, false);
+        let outcome = searched(&graph, Options { engine, ..Options::default() }, false);
         assert_eq!(outcome.cut, Some(Cut::States(outcome.distinct)));
         assert!(matches!(outcome.properties[0].finding, Finding::Unknown));
-        assert!(comparison.unresolved.unwrap().contains("make Hash cover the variables that == compares"));
+        assert!(outcome.comparison.unresolved.unwrap().contains("make Hash cover the variables that == compares"));
     }
 }
 
@@ -248,25 +245,25 @@ fn a_model_may_declare_that_its_hash_omits_variables() {
     let model = Arc::new(Adapted::new(tally::Tally).hash_omits("the votes"));
     for engine in [Engine::Native, Engine::Stateright] {
         let options = Options { engine, ..Options::default() };
-        let (outcome, comparison) = searched(&model, options.clone(), false);
+        let outcome = searched(&model, options.clone(), false);
         assert_eq!(counts(&outcome), (1, None));
         assert_eq!(
-            comparison.lines(),
+            outcome.comparison.lines(),
             ["the model declares that its Hash omits the votes; states that differ only there count as one"]
         );
-        assert_eq!(counts(&searched(&model, options, true).0), (4, Some(3)));
+        assert_eq!(counts(&searched(&model, options, true)), (4, Some(3)));
     }
     let spilled = large::spilled(&model, 2);
-    assert_eq!((counts(&spilled.outcome), spilled.comparison.hash_omits), ((1, None), Some("the votes")));
+    assert_eq!((counts(&spilled.outcome), spilled.outcome.comparison.hash_omits), ((1, None), Some("the votes")));
     assert_eq!(Space::of(model).look_around(100), (4, true), "the explorer must show what --exact finds");
 }
 
 #[test]
 fn liveness_is_refused_if_the_hash_omits_variables_on_purpose() {
     let graph = Arc::new(Graph { goal: Some(3), hash_omits: Some("the row"), ..Graph::square(2).hashing(|at| at % 2) });
-    let refused = check_with(&graph, &|_| true, &Settings::default(), &()).unwrap_err();
+    let refused = check(&graph, |_| true, &Options::default(), &()).unwrap_err();
     assert!(refused.starts_with("`arrives` is a liveness property"), "{refused}");
-    assert!(matches!(searched(&graph, Options::default(), true).0.properties[1].finding, Finding::Holds));
+    assert!(matches!(searched(&graph, Options::default(), true).properties[1].finding, Finding::Holds));
 }
 
 /// A number that is not equal to itself, and a count that `Hash` omits.

@@ -12,7 +12,6 @@ use proofmark_vocabulary::{Describe, Plain};
 use proptest::prelude::*;
 use std::mem::discriminant;
 use std::sync::Arc;
-use std::time::Duration;
 
 fn plan(disk: Disk, buffers: u64) -> Plan {
     let mut plan = Plan::default();
@@ -20,9 +19,9 @@ fn plan(disk: Disk, buffers: u64) -> Plan {
     plan
 }
 
-/// Returns an outcome as text, without its duration.
+/// Returns an outcome as text, without its duration and its method.
 fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", Outcome { elapsed: Duration::ZERO, ..outcome.clone() })
+    format!("{:#?}", crate::without_method(outcome))
 }
 
 fn in_memory<D: Describe>(model: &Arc<D>, options: &Options) -> Outcome {

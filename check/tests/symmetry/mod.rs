@@ -6,7 +6,7 @@ mod timer_with_id;
 use crate::large::processes::Processes;
 use proofmark_check::actors::{self, Actors};
 use proofmark_check::large::Plan;
-use proofmark_check::{Comparison, Options, Outcome, check_with};
+use proofmark_check::{Options, Outcome, check};
 use proofmark_vocabulary::Adapted;
 use random::{Flaw, System};
 use std::sync::Arc;
@@ -19,13 +19,11 @@ fn options(symmetry: bool) -> Options {
 fn an_id_in_a_timer_is_noticed() {
     let model = Arc::new(Actors::new(timer_with_id::model()).symmetric());
     let plain = Arc::new(Adapted::new(timer_with_id::model()).symmetric());
-    let settings = options(true).into();
-    for searched in
-        [actors::check_with(&model, &|_| true, &settings, &()), check_with(&plain, &|_| true, &settings, &())]
-    {
-        let (outcome, comparison) = searched.unwrap();
+    let reduced = options(true);
+    for searched in [actors::check(&model, |_| true, &reduced, &()), check(&plain, |_| true, &reduced, &())] {
+        let outcome = searched.unwrap();
         assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 3);
-        let asymmetry = comparison.asymmetry.unwrap();
+        let asymmetry = outcome.comparison.asymmetry.unwrap();
         assert_eq!(asymmetry.difference, "`the holder is watched` is true in only one of them");
         assert_ne!(asymmetry.states[0], asymmetry.states[1]);
     }
@@ -34,8 +32,8 @@ fn an_id_in_a_timer_is_noticed() {
     assert!(large.err().unwrap().starts_with("the model is not symmetric"));
 }
 
-fn search(system: System, symmetry: bool) -> (Outcome, Comparison) {
-    actors::check_with(&Arc::new(system.model()), &|_| true, &options(symmetry).into(), &()).unwrap()
+fn search(system: System, symmetry: bool) -> Outcome {
+    actors::check(&Arc::new(system.model()), |_| true, &options(symmetry), &()).unwrap()
 }
 
 #[test]
@@ -44,14 +42,14 @@ fn random_systems_lose_no_violation_and_raise_no_false_alarm() {
     let (mut saved, mut reduced) = (0, 0);
     for (seed, flaw) in (0..seeds).flat_map(|seed| Flaw::ALL.map(|flaw| (seed, flaw))) {
         let system = System { seed, flaw };
-        let ((all, _), (outcome, comparison)) = (search(system, false), search(system, true));
+        let (all, outcome) = (search(system, false), search(system, true));
         let is_violated = |outcome: &Outcome| outcome.properties[0].counterexample().is_some();
         assert!(all.cut.is_some() || is_violated(&all) == is_violated(&outcome), "{system:?}");
         if matches!(flaw, Flaw::None | Flaw::Roles) {
-            assert_eq!(comparison.asymmetry, None, "{system:?}");
+            assert_eq!(outcome.comparison.asymmetry, None, "{system:?}");
             reduced += u64::from(outcome.distinct < all.distinct);
         }
-        saved += u64::from(comparison.asymmetry.is_some() && is_violated(&outcome));
+        saved += u64::from(outcome.comparison.asymmetry.is_some() && is_violated(&outcome));
     }
     assert!(saved > seeds / 10 && reduced > seeds / 2, "{saved} asymmetric violations, {reduced} reductions");
 }

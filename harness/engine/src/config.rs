@@ -1,7 +1,7 @@
 //! The limits and options of a check.
 
 use crate::internal::store::is_valid_name;
-use proofmark_check::Settings;
+use proofmark_check::Options;
 use std::time::Duration;
 
 /// Limits and options for [`check!`](crate::check) and [`checker!`](crate::checker).
@@ -53,7 +53,7 @@ use std::time::Duration;
 #[must_use = "pass it to `check!`"]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct Config {
-    pub(crate) settings: Settings,
+    pub(crate) options: Options,
     /// Whether the test has ruled out a depth-first search.
     pub(crate) is_breadth_first: bool,
     /// Whether the limit of depth is the test's bound.
@@ -75,10 +75,8 @@ pub struct Config {
 impl Config {
     /// Returns the defaults.
     pub fn new() -> Self {
-        let mut settings = Settings::default();
-        settings.options.fail_fast = true;
         Self {
-            settings,
+            options: Options { fail_fast: true, ..Options::default() },
             is_breadth_first: false,
             accepts_depth: false,
             accepts_states: false,
@@ -114,20 +112,20 @@ impl Config {
     #[track_caller]
     pub fn threads(mut self, threads: usize) -> Self {
         assert!(threads > 0, "a search needs at least one thread");
-        self.settings.options.threads = threads;
+        self.options.threads = threads;
         self
     }
 
     /// Ends the search once it has this many distinct states. A complete search needs a higher limit than its count.
     pub fn max_states(mut self, states: u64) -> Self {
-        self.settings.options.max_states = Some(states);
+        self.options.max_states = Some(states);
         self.accepts_states = false;
         self
     }
 
     /// Ends the search once its paths have this many states. A complete search needs a higher limit than its depth.
     pub fn max_depth(mut self, states: u64) -> Self {
-        self.settings.options.max_depth = Some(states);
+        self.options.max_depth = Some(states);
         self.accepts_depth = false;
         self
     }
@@ -216,14 +214,14 @@ impl Config {
     /// Limits the memory of the whole process. The default is 80 % of the memory that is available. A test shares
     /// that with other processes that grow at the same time, such as the other tests of cargo-nextest.
     pub fn max_memory(mut self, bytes: u64) -> Self {
-        self.settings.options.memory = Some(bytes);
+        self.options.memory = Some(bytes);
         self
     }
 
     /// Limits the time of the search. Waiting for the searches of other tests does not count.
     /// `PROOFMARK_TIME_LIMIT` overrides it.
     pub fn time_limit(mut self, limit: Duration) -> Self {
-        self.settings.options.timeout = Some(limit);
+        self.options.timeout = Some(limit);
         self
     }
 
@@ -233,7 +231,7 @@ impl Config {
     /// the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
-        self.settings.depth_first = false;
+        self.options.depth_first = false;
         self
     }
 
@@ -241,14 +239,14 @@ impl Config {
     /// most large models, but may take long to reach a shallow bug. As by default, a deep violation may get a shrunk
     /// counterexample instead of a shortest one.
     pub fn depth_first(mut self) -> Self {
-        self.settings.depth_first = true;
+        self.options.depth_first = true;
         self
     }
 
     /// Keeps all states in memory and compares them with `==`. By default, a large search keeps fingerprints and
     /// compares only a sample.
     pub fn exact(mut self) -> Self {
-        self.settings.exact = true;
+        self.options.exact = true;
         self
     }
 
@@ -289,13 +287,13 @@ impl Config {
     /// assert_eq!(check!(Adapted::new(Election).symmetric(), Config::new().symmetry()).distinct_states, 4);
     /// ```
     pub fn symmetry(mut self) -> Self {
-        self.settings.options.symmetry = true;
+        self.options.symmetry = true;
         self
     }
 
     /// Continues after a violation, and names all violated properties.
     pub fn keep_going(mut self) -> Self {
-        self.settings.options.fail_fast = false;
+        self.options.fail_fast = false;
         self
     }
 
@@ -313,18 +311,18 @@ impl Config {
         self.accepts_depth || self.accepts_states || self.walks.is_some()
     }
 
-    /// Returns the settings for `check!` and `checker!`.
-    pub(crate) fn settings_of_check(&self) -> Settings {
-        let mut settings = self.settings.clone();
-        settings.is_optimised = self.is_optimised;
+    /// Returns the options for `check!` and `checker!`.
+    pub(crate) fn options_of_check(&self) -> Options {
+        let mut options = self.options.clone();
+        options.is_optimised = self.is_optimised;
         // A test with a limit may expect a violation within it, which depends on the order of the search.
-        settings.chooses_search = !self.is_breadth_first && settings.options.memory.is_none();
+        options.chooses_search = !self.is_breadth_first && options.memory.is_none();
         if self.accepts_states {
             // Only this order reaches the same states on every run, and expands all that it counts.
-            settings.chooses_search = false;
-            settings.depth_first = false;
+            options.chooses_search = false;
+            options.depth_first = false;
         }
-        settings
+        options
     }
 
     /// Panics if an option would have no effect on `check!` or `checker!`, or would keep random walks from starting.
@@ -334,14 +332,14 @@ impl Config {
             assert!(self.seed.is_none(), "`Config::seed` needs `Config::simulate`, since a search is not random");
             return;
         }
-        let options = &self.settings.options;
+        let options = &self.options;
         let of_search = [
             ("max_depth", options.max_depth.is_some() && !self.accepts_depth),
             (if self.accepts_states { "up_to_states" } else { "max_states" }, options.max_states.is_some()),
             ("max_memory", options.memory.is_some()),
             ("breadth_first", self.is_breadth_first),
-            ("depth_first", self.settings.depth_first),
-            ("exact", self.settings.exact),
+            ("depth_first", options.depth_first),
+            ("exact", options.exact),
             ("symmetry", options.symmetry),
         ];
         if let Some((name, _)) = of_search.iter().find(|(_, is_stated)| *is_stated) {
@@ -369,7 +367,7 @@ impl Config {
 
     /// Returns the names of the stated options that limit or reduce a search of the model's properties.
     pub(crate) fn options_of_search(&self) -> impl Iterator<Item = &'static str> {
-        let options = &self.settings.options;
+        let options = &self.options;
         let all = [
             ("max_states", options.max_states.is_some()),
             ("max_depth", options.max_depth.is_some()),

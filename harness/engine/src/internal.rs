@@ -23,12 +23,6 @@ pub use proofmark_child::internal::output;
 pub(crate) use proofmark_child::internal::{repeat, reservation};
 
 use crate::Config;
-use proofmark_check::Options;
-
-/// Returns the configuration for the options that the functions of `proofmark_harness::testing` take.
-pub fn config(options: &Options) -> Config {
-    Config { settings: options.clone().into(), ..Config::new() }
-}
 
 /// Keeps the options that name or change the model, and drops those of its search.
 pub fn without_search(config: Config) -> Config {

@@ -3,7 +3,7 @@
 use crate::{Claim, Subject};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Comparison, Options, Outcome, Settings, Watch, twin, two_of_one_name};
+use proofmark_check::{Options, Outcome, Watch, twin, two_of_one_name};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Bound, Constants};
 
@@ -82,19 +82,8 @@ impl Case {
     /// # Errors
     /// If the options do not fit the model: nothing was explored.
     pub fn check(&self, options: &Options, watch: &dyn Watch) -> Result<Judgement, String> {
-        self.check_with(&options.clone().into(), watch).map(|(judgement, _)| judgement)
-    }
-
-    /// Checks the model with all settings, and also returns how states were told apart.
-    ///
-    /// # Errors
-    /// If the settings do not fit the model: nothing was explored.
-    pub fn check_with(&self, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Comparison), String> {
-        let selected = |name: &str| self.checks(name);
-        let mut at_bound = settings.clone();
-        at_bound.options = self.options(&settings.options);
-        let (outcome, comparison) = self.subject.check_with(&selected, &at_bound, watch)?;
-        Ok((self.judge_search(&at_bound.options, outcome, &comparison), comparison))
+        let outcome = self.subject.check(&|name| self.checks(name), &self.options(options), watch)?;
+        Ok(self.judge(options, outcome))
     }
 
     /// Returns the options for this bound: a failure that it expects is no reason to stop.
@@ -104,10 +93,6 @@ impl Case {
 
     /// Judges the outcome of a search with these options at this bound.
     pub fn judge(&self, options: &Options, outcome: Outcome) -> Judgement {
-        self.judge_search(options, outcome, &Comparison::default())
-    }
-
-    fn judge_search(&self, options: &Options, outcome: Outcome, comparison: &Comparison) -> Judgement {
         let request = CheckRequest {
             model: self.model.to_owned(),
             bound: self.bound.name.to_owned(),
@@ -118,7 +103,7 @@ impl Case {
             threads: options.threads,
             symmetry: options.symmetry,
         };
-        Judgement::of_search(request, outcome, comparison, &|property, kind| self.stated(property, kind))
+        Judgement::new(request, outcome, &|property, kind| self.stated(property, kind))
     }
 
     /// Returns where the property of that name and kind is stated: in the file that the model names or, if it names

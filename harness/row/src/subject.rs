@@ -5,7 +5,7 @@ use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::large::{self, Network, Part, Plan};
 use proofmark_check::state_space::{Space, Walk};
-use proofmark_check::{self as check, AnyModel, Comparison, Options, Outcome, Settings, Traversal, Watch};
+use proofmark_check::{self as check, AnyModel, Options, Outcome, Watch};
 use proofmark_vocabulary::{Describe, Model};
 use std::any::type_name;
 use std::sync::Arc;
@@ -32,32 +32,7 @@ pub trait Subject: Send + Sync {
     fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String>;
 
     /// Returns the model for everything that need not be as fast as the search.
-    ///
-    /// # Panics
-    /// If it is not implemented. A subject without it must implement each other method that is called.
-    fn model(&self) -> AnyModel {
-        panic!("`{}` must implement `Subject::model` for this operation", type_name::<Self>())
-    }
-
-    /// Explores the model with all settings: see [`check::check_with`].
-    ///
-    /// # Errors
-    /// If the settings do not fit the model: nothing was explored.
-    fn check_with(
-        &self,
-        selected: &dyn Fn(&str) -> bool,
-        settings: &Settings,
-        watch: &dyn Watch,
-    ) -> Result<(Outcome, Comparison), String> {
-        if settings.exact {
-            return Err("this implementation of `Subject` has no exact mode: implement `check_with`".to_owned());
-        }
-        let mut comparison = Comparison::default();
-        if settings.depth_first {
-            comparison.traversal = Traversal::BreadthFirstForEngine;
-        }
-        Ok((self.check(selected, &settings.options, watch)?, comparison))
-    }
+    fn model(&self) -> AnyModel;
 
     /// Explores the model with a disk or with other processes: see [`large::search`].
     ///
@@ -127,15 +102,6 @@ impl<D: Describe> Subject for Arc<D> {
         check::check(self, selected, options, watch)
     }
 
-    fn check_with(
-        &self,
-        selected: &dyn Fn(&str) -> bool,
-        settings: &Settings,
-        watch: &dyn Watch,
-    ) -> Result<(Outcome, Comparison), String> {
-        check::check_with(self, selected, settings, watch)
-    }
-
     fn model(&self) -> AnyModel {
         AnyModel::new(Arc::clone(self))
     }
@@ -168,16 +134,7 @@ pub(crate) struct ActorSubject<A: CheckableActor, C, H: CheckableHistory>(pub(cr
 
 impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Subject for ActorSubject<A, C, H> {
     fn check(&self, selected: &dyn Fn(&str) -> bool, options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
-        self.check_with(selected, &options.clone().into(), watch).map(|(outcome, _)| outcome)
-    }
-
-    fn check_with(
-        &self,
-        selected: &dyn Fn(&str) -> bool,
-        settings: &Settings,
-        watch: &dyn Watch,
-    ) -> Result<(Outcome, Comparison), String> {
-        actors::check_with(&self.0, selected, settings, watch)
+        actors::check(&self.0, selected, options, watch)
     }
 
     fn model(&self) -> AnyModel {

@@ -387,6 +387,8 @@ impl Check {
             max_states: self.max_states,
             timeout: self.timeout,
             fail_fast: self.fail_fast,
+            exact: self.exact,
+            depth_first: self.depth_first,
             ..Options::default()
         }
     }

@@ -6,7 +6,7 @@ use super::large::Large;
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, simulate, size};
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{Cut, Settings, Traversal, Watch};
+use proofmark_check::{Cut, Options, Traversal, Watch};
 use proofmark_conform::links::Link;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::Bound;
@@ -46,8 +46,6 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     session.exact = args.exact;
 
     let options = args.options();
-    let mut settings = session.settings(&options);
-    settings.depth_first = args.depth_first;
     let large = args.scale.option().map(|_| Large::connect(&args.scale, &options)).transpose();
     if large.is_err() && interrupt::by_user() {
         return Ok(exit::INTERRUPTED);
@@ -65,15 +63,12 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
             session.out.line("");
         }
         done += 1;
-        let checked = session.check_with(row, case, |watch| match (&mut large, args.walks()) {
+        let checked = session.run_check(row, case, |watch| match (&mut large, args.walks()) {
             (Some(large), _) => large.check(case, &options, watch),
             (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
-            (None, None) => in_memory(case, &settings, watch),
+            (None, None) => in_memory(case, &options, watch),
         });
         let Some((judgement, mut extra)) = session.attempt(checked) else { continue };
-        if args.depth_first && large.is_some() {
-            extra.comparison.traversal = Traversal::BreadthFirstForScale;
-        }
         extra.remarks.extend(case.subject.advice().map(ToOwned::to_owned));
         extra.remarks.extend(size::hint(judgement.cut.as_deref(), &options).filter(|_| args.walks().is_none()));
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
@@ -92,14 +87,14 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
 }
 
 /// Searches in memory, and gives advice if the search is slow or the memory is too small.
-fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
-    let (judgement, comparison) = case.check_with(settings, watch)?;
-    let mut extra = Extra { comparison, ..Extra::default() };
-    let favours_depth_first = extra.comparison.favours_depth_first;
+fn in_memory(case: &Case, options: &Options, watch: &dyn Watch) -> Result<(Judgement, Extra), String> {
+    let judgement = case.check(options, watch)?;
+    let mut extra = Extra::default();
+    let favours_depth_first = judgement.favours_depth_first;
     if favours_depth_first && judgement.verdict == Verdict::Ok && judgement.seconds >= SLOW_SECONDS {
         extra.remarks.push("--depth-first would probably be faster, and need less memory".to_owned());
     }
-    let remark = match extra.comparison.traversal {
+    let remark = match judgement.traversal {
         Traversal::DepthFirst if !judgement.complete => Some(
             "an incomplete depth-first search can miss states near the initial ones; the default one cannot".to_owned(),
         ),
@@ -109,9 +104,9 @@ fn in_memory(case: &Case, settings: &Settings, watch: &dyn Watch) -> Result<(Jud
         _ => None,
     };
     extra.remarks.extend(remark);
-    if settings.options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
+    if options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
         let advice = match skip_liveness(case) {
-            _ if settings.exact => "without --exact, the search keeps only fingerprints".to_owned(),
+            _ if options.exact => "without --exact, the search keeps only fingerprints".to_owned(),
             _ if favours_depth_first && of_behaviours(case).is_empty() => {
                 "--depth-first needs less, and --spill DIR continues on disk".to_owned()
             }

@@ -10,7 +10,7 @@ use super::session::{Session, warn_about_comparison};
 use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{Comparison, Progress, Watch};
+use proofmark_check::{Progress, Watch};
 use proofmark_conform::links;
 use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
 use proofmark_export::RunView;
@@ -96,32 +96,31 @@ fn run(session: &mut Session<'_>, plan: &Plan<'_>, entry: &DriverEntry, shown: S
 
     let result = DriverResult::new(&link, &outcome, start.elapsed());
     let mut code = code_of(result.found.verdict);
-    if let Some((judgement, comparison)) = &outcome.model {
-        warn_about_comparison(judgement, comparison);
+    if let Some(judgement) = &outcome.model {
+        warn_about_comparison(judgement);
         let is_wrong = matches!(outcome.verdict, Verdict::WrongModel);
         if is_wrong {
             code = judgement.exit_code();
         }
         // A check that was cut short is part of the driver's result, where a sample accepts it.
         if is_wrong || judgement.verdict == verdict::Verdict::Ok {
-            record_check(session, judgement, comparison)?;
+            record_check(session, judgement)?;
         }
     }
     if let Verdict::Diverges(divergence) = &outcome.verdict {
         store(session, name, divergence);
     }
-    let is_model_cut = outcome.model.as_ref().is_some_and(|(judgement, _)| !judgement.complete);
+    let is_model_cut = outcome.model.as_ref().is_some_and(|judgement| !judgement.complete);
     session.has_sample |= code == exit::OK && (is_model_cut || !outcome.coverage.is_complete);
     result.record(session, shown)?;
     Ok(code)
 }
 
 /// Prints the check of a driver's model, stores its counterexamples, and adds it to the reports.
-fn record_check(session: &mut Session<'_>, judgement: &Judgement, comparison: &Comparison) -> Result<(), Failure> {
+fn record_check(session: &mut Session<'_>, judgement: &Judgement) -> Result<(), Failure> {
     let entry = session.registry.find(&judgement.model)?;
     let Some(case) = session.case(entry, None, &[], None)? else { return Ok(()) };
-    let extra = Extra { comparison: comparison.clone(), ..Extra::default() };
-    let (judgement, extra) = session.check_with(entry, &case, |_| Ok((judgement.clone(), extra)))?;
+    let (judgement, extra) = session.run_check(entry, &case, |_| Ok((judgement.clone(), Extra::default())))?;
 
     if session.json() || session.global.quiet || judgement.verdict != verdict::Verdict::Ok {
         return session.show(&judgement, &extra, None);

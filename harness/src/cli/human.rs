@@ -3,8 +3,8 @@
 use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
 use anstyle::Style;
+use proofmark_check::Undecided;
 use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
-use proofmark_check::{Comparison, Undecided};
 use proofmark_engine::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_registry::Case;
 pub(super) use proofmark_report::format::partly_tested;
@@ -14,11 +14,9 @@ use proofmark_report::format::{
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 
-/// Results of a check that a judgement has no fields for.
+/// Additions of the command line to a judgement.
 #[derive(Default)]
 pub(super) struct Extra {
-    /// Method by which states were compared.
-    pub(super) comparison: Comparison,
     /// Names of the bound's properties that the user has left out.
     pub(super) skipped: Vec<&'static str>,
     /// Lines below the figures.
@@ -37,13 +35,6 @@ impl Extra {
         Self { json: field.into_iter().collect(), ..Self::default() }
     }
 
-    /// Returns everything that qualifies an *ok*, each as a clause.
-    pub(super) fn reservations(&self, judgement: &Judgement) -> Vec<String> {
-        let mut all = reservations(judgement);
-        all.extend(self.comparison.has_warning().then(|| self.comparison.to_string()));
-        all
-    }
-
     /// Returns the clause that follows the verdict if properties were skipped.
     fn skipped_clause(&self) -> String {
         match self.skipped.len() {
@@ -53,14 +44,23 @@ impl Extra {
     }
 }
 
+/// Returns everything that qualifies an *ok*, each as a clause.
+pub(super) fn all_reservations(judgement: &Judgement) -> Vec<String> {
+    let mut all = reservations(judgement);
+    if judgement.comparison.has_warning() {
+        all.push(judgement.comparison.to_string());
+    }
+    all
+}
+
 /// The whole of a judgement: figures, properties, every failure's trace, the verdict.
 pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extra: &Extra) {
     out.line(format_args!("{STRONG}{}{STRONG:#}{}", title(judgement), constants(judgement)));
     out.line(format_args!("  {}", figures(judgement)));
-    for line in extra.comparison.traversal.remark().map(ToOwned::to_owned).into_iter().chain(remarks(judgement)) {
+    for line in judgement.traversal.remark().map(ToOwned::to_owned).into_iter().chain(remarks(judgement)) {
         out.line(format_args!("  {line}"));
     }
-    for line in extra.comparison.lines().iter().chain(&extra.remarks) {
+    for line in judgement.comparison.lines().iter().chain(&extra.remarks) {
         out.line(format_args!("  {}", plain(line)));
     }
     if !judgement.properties.is_empty() {
@@ -80,7 +80,7 @@ pub(super) fn block(out: &mut Output, program: &str, judgement: &Judgement, extr
         coverage(out, judgement);
     }
     failures(out, program, &judgement.properties.iter().collect::<Vec<_>>());
-    for property in &extra.comparison.undecided {
+    for property in &judgement.undecided {
         undecided(out, property);
     }
     out.line("");
@@ -137,7 +137,9 @@ pub(super) fn again(case: &Case) -> String {
 pub(super) fn quiet(out: &mut Output, judgement: &Judgement, extra: &Extra) {
     out.line(format_args!("{}: {}{}", title(judgement), verdict(judgement), extra.skipped_clause()));
     if judgement.verdict == Verdict::Ok {
-        extra.reservations(judgement).iter().for_each(|clause| out.line(format_args!("  {}", plain(clause))));
+        for clause in all_reservations(judgement) {
+            out.line(format_args!("  {}", plain(&clause)));
+        }
     }
 }
 

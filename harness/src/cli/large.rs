@@ -83,8 +83,6 @@ impl Large {
             extra.lost = Some(format!("{error}; {advice}"));
         }
         let mut judgement = case.judge(options, searched.outcome);
-        judgement.cut = searched.comparison.unresolved.clone().or(judgement.cut);
-        extra.comparison = searched.comparison;
         if let Some(failure) = searched.failure {
             (judgement.cut, judgement.interrupted) = (Some(failure.to_string()), false);
         }
@@ -106,7 +104,7 @@ impl Large {
         let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
         remarks.extend(used.resumed_states.map(|saved| format!("resumed from a checkpoint of {}", states(saved))));
         if matches!(self.plan.disk, Disk::Resume(_)) && used.resumed_states.is_none() {
-            let why = match searched.comparison.collision {
+            let why = match searched.outcome.comparison.collision {
                 Some(_) => "its checkpoint lacks states",
                 None => "the order of the model's actions changes",
             };

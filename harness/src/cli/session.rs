@@ -8,7 +8,7 @@ use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::verdict::{Judgement, Verdict};
-use proofmark_check::{Compared, Comparison, Options, Settings, Traversal, Undecided};
+use proofmark_check::{Compared, Options};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::view::RunView;
@@ -125,13 +125,6 @@ impl<'a> Session<'a> {
         self.attempt(made).transpose()
     }
 
-    /// Returns the settings of a search with these options.
-    pub(super) fn settings(&self, options: &Options) -> Settings {
-        let mut settings = Settings::from(options.clone());
-        settings.exact = self.exact;
-        settings
-    }
-
     /// Checks a case, keeps its counterexamples and remembers it for the report. The caller prints the verdict, and this
     /// warns if the model's `Hash` omits anything, or its symmetry is wrong.
     pub(super) fn check(
@@ -140,17 +133,15 @@ impl<'a> Session<'a> {
         case: &Case,
         options: &Options,
     ) -> Result<(Judgement, Extra), Failure> {
-        let settings = self.settings(options);
-        let (judgement, extra) = self.check_with(row, case, |watcher| {
-            let (judgement, comparison) = case.check_with(&settings, watcher)?;
-            Ok((judgement, Extra { comparison, ..Extra::default() }))
-        })?;
-        warn_about_comparison(&judgement, &extra.comparison);
+        let options = Options { exact: self.exact, ..options.clone() };
+        let (judgement, extra) =
+            self.run_check(row, case, |watcher| Ok((case.check(&options, watcher)?, Extra::default())))?;
+        warn_about_comparison(&judgement);
         Ok((judgement, extra))
     }
 
     /// Checks a case like [`Self::check`], by another method.
-    pub(super) fn check_with(
+    pub(super) fn run_check(
         &mut self,
         row: &ModelEntry,
         case: &Case,
@@ -168,20 +159,20 @@ impl<'a> Session<'a> {
         for (id, saved) in store::counterexamples(&judgement) {
             self.keep_one(&id, &saved);
         }
-        self.compared.push(extra.comparison.compared);
+        self.compared.push(judgement.comparison.compared);
         if judgement.verdict == Verdict::Ok {
             // A bound implies its boundary, so only the full result mentions that.
             let boundary = format::boundary_reservation(&judgement);
-            for clause in extra.reservations(&judgement).into_iter().filter(|clause| Some(clause) != boundary.as_ref())
-            {
+            let clauses = human::all_reservations(&judgement);
+            for clause in clauses.into_iter().filter(|clause| Some(clause) != boundary.as_ref()) {
                 self.reservations.add_about(row.target.0, format!("in {label}: {clause}"));
             }
         }
         let mut purpose = case.bound.about.to_owned();
-        if extra.comparison.has_warning() {
-            purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), extra.comparison);
+        if judgement.comparison.has_warning() {
+            purpose = format!("{}. Note: {}.", purpose.trim_end_matches('.'), judgement.comparison);
         }
-        if let Some(remark) = extra.comparison.traversal.remark() {
+        if let Some(remark) = judgement.traversal.remark() {
             purpose = format!("{}. Note: {remark}.", purpose.trim_end_matches('.'));
         }
         extra.skipped = case.skipped().to_vec();
@@ -307,15 +298,10 @@ impl<'a> Session<'a> {
         struct Line<'a> {
             #[serde(flatten)]
             judgement: &'a Judgement,
-            comparison: &'a Comparison,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            traversal: Option<Traversal>,
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
             skipped_properties: &'a [&'a str],
             #[serde(skip_serializing_if = "Vec::is_empty")]
             reservations: Vec<String>,
-            #[serde(skip_serializing_if = "<[_]>::is_empty")]
-            undecided: &'a [Undecided],
             #[serde(flatten)]
             extra: &'a serde_json::Map<String, serde_json::Value>,
         }
@@ -323,12 +309,8 @@ impl<'a> Session<'a> {
             self.reservations.add_about(&judgement.model, format!("in {}: {clause}", human::title(judgement)));
         }
         if self.json() {
-            let Extra { comparison, skipped, json, .. } = extra;
-            let (reservations, undecided) = (extra.reservations(judgement), &comparison.undecided[..]);
-            let traversal = comparison.traversal.remark().map(|_| comparison.traversal);
-            let skipped_properties = skipped;
-            let line =
-                Line { judgement, comparison, traversal, skipped_properties, reservations, undecided, extra: json };
+            let reservations = human::all_reservations(judgement);
+            let line = Line { judgement, skipped_properties: &extra.skipped, reservations, extra: &extra.json };
             return self.json_line(&line);
         }
         if self.global.quiet {
@@ -364,7 +346,8 @@ impl<'a> Session<'a> {
 }
 
 /// Warns if the model's `Hash` omits anything, or its symmetry is wrong.
-pub(super) fn warn_about_comparison(judgement: &Judgement, comparison: &Comparison) {
+pub(super) fn warn_about_comparison(judgement: &Judgement) {
+    let comparison = &judgement.comparison;
     if comparison.has_warning() {
         let lines: Vec<_> = comparison.lines().iter().map(|line| plain(line)).collect();
         note(format_args!("warning: {}: {}", human::title(judgement), lines.join("\n  ")));

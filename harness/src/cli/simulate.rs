@@ -15,14 +15,14 @@ pub(super) fn check(
     watch: &dyn Watch,
 ) -> Result<(Judgement, Extra), String> {
     let selected = |name: &str| case.checks(name);
-    let Simulated { mut outcome, reason, comparison, summary, .. } =
+    let Simulated { mut outcome, reason, summary, .. } =
         simulate(&case.subject.model(), &selected, &case.options(options), walks, watch)?;
     // Only actions that the constants allow can be missed.
     outcome.actions.retain(|action| !action.switched_off || action.generated > 0);
     let mut judgement = case.judge(options, outcome);
     judgement.cut = Some(reason);
     let mut extra = Extra::with_json("simulation", &summary);
-    (extra.comparison, extra.shows_coverage) = (comparison, true);
+    extra.shows_coverage = true;
     extra.remarks.push(format!(
         "{} of up to {} states, with seed {}{}",
         plural(summary.walks as usize, "random walk", "random walks"),

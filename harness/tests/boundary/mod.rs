@@ -3,7 +3,7 @@
 mod lost_request;
 
 use lost_request::{Action, LostRequest, Request};
-use proofmark_check::{AnyModel, Finding, LEFT, Options, PropertyOutcome, Undecided, check_with};
+use proofmark_check::{AnyModel, Finding, LEFT, Options, PropertyOutcome, Undecided, check};
 use proofmark_vocabulary::{Adapted, Describe, Fairness, Model, Plain, Temporal, Value};
 use std::sync::Arc;
 
@@ -12,9 +12,9 @@ const LOSSY: LostRequest = LostRequest { is_lossy: true, ..CORRECT };
 
 fn judge<D: Describe>(model: D) -> (Vec<PropertyOutcome>, Vec<Undecided>) {
     let model = Arc::new(AnyModel::new(Arc::new(model)));
-    let (outcome, comparison) = check_with(&model, &|_| true, &Options::default().into(), &()).unwrap();
+    let outcome = check(&model, |_| true, &Options::default(), &()).unwrap();
     assert_eq!(outcome.cut, None);
-    (outcome.properties, comparison.undecided)
+    (outcome.properties, outcome.undecided)
 }
 
 #[track_caller]

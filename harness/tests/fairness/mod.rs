@@ -57,7 +57,7 @@ fn retransmission_overcomes_loss_with_fair_delivery() {
 
 /// Returns the explanation of the violation that the searches of packed and of whole states both find.
 fn explanation<A: CheckableActor>(model: impl Fn() -> Actors<A>) -> Option<String> {
-    let (packed, _) = actors::check_with(&Arc::new(model()), &|_| true, &Options::default().into(), &()).unwrap();
+    let packed = actors::check(&Arc::new(model()), |_| true, &Options::default(), &()).unwrap();
     let found = violation(model());
     assert_eq!(packed.properties[0].counterexample(), found.as_ref());
     found.map(|found| found.explanation.unwrap())

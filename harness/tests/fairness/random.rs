@@ -217,7 +217,7 @@ fn verdicts_and_loops_agree_with_brute_force() {
 #[test]
 fn a_depth_first_search_has_the_same_results() {
     for (seed, threads) in (0..1_500).zip([1, 2, 1, 3].into_iter().cycle()) {
-        assert_same_depth_first(&Graph::random(seed), &|_| true, Options { threads, ..Options::default() }.into());
+        assert_same_depth_first(&Graph::random(seed), &|_| true, Options { threads, ..Options::default() });
     }
 }
 

@@ -59,12 +59,7 @@ fn explore<P: Protocol>(
     let options = Options { fail_fast: true, ..Options::default() };
     let refused = |why| InputError::new(format!("{}: {why}", P::NAME));
     let outcome = check(&cluster, |name| name == property, &options, watch).map_err(refused)?;
-    Ok((cluster, judge(&check_request, outcome)))
-}
-
-fn judge(check_request: &CheckRequest, outcome: Outcome) -> Judgement {
-    let id = |name: &str, found: &Counterexample| counterexample_file::id(check_request, name, found);
-    Judgement::new(check_request, outcome, 0, id, |_, _| None)
+    Ok((cluster, Judgement::new(check_request, outcome, &|_, _| None)))
 }
 
 /// Checks refinement: compares the steps of the code with the model.

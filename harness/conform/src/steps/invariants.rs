@@ -7,7 +7,7 @@ use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::steps_text::UNSTYLED;
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Cut, Options, Outcome, Settings, Watch, check_with};
+use proofmark_check::{Cut, Options, Outcome, Watch, check};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Catalogued, Describe, Formula};
 use std::sync::Arc;
@@ -31,8 +31,8 @@ pub(super) fn check_invariants<P: Protocol>(
         bounds.first().is_none_or(|bound| bound.properties.includes(name) && !bound.expected.contains(name))
     };
     let refused = |why: String| InputError::new(format!("{}: {why}", P::NAME));
-    let mut settings = Settings::from(Options { fail_fast: true, max_states: Some(MAX_STATES), ..Options::default() });
-    MemoryLimit::new(None).apply_to(&mut settings);
+    let mut options = Options { fail_fast: true, max_states: Some(MAX_STATES), ..Options::default() };
+    MemoryLimit::new(None).apply_to(&mut options);
     for cluster in explored {
         let set: Vec<_> = cluster.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();
         let model = build::<P>(&Plan { set: &set, ..Plan::default() }, Vec::new())?.0.protocol().model();
@@ -42,7 +42,7 @@ pub(super) fn check_invariants<P: Protocol>(
             continue;
         }
         let model = Arc::new(model);
-        let (outcome, _) = check_with(&model, &|name| names.contains(&name), &settings, watch).map_err(refused)?;
+        let outcome = check(&model, |name| names.contains(&name), &options, watch).map_err(refused)?;
         if conclude(&cluster.bound, &outcome, found) {
             break;
         }

@@ -3,7 +3,7 @@
 use crate::Config;
 use proofmark_check::internal::{NO_GOAL, Sought};
 use proofmark_check::text::{count, plural};
-use proofmark_check::{AnyModel, Comparison, Cut, Finding, Outcome};
+use proofmark_check::{AnyModel, Cut, Finding, Outcome};
 use proofmark_vocabulary::{Formula, Temporal};
 use std::fmt;
 
@@ -26,9 +26,9 @@ pub(super) enum Presence {
 
 impl Bound {
     /// Returns the bound at which a check has ended, unless something else has ended it.
-    pub(super) fn reached(config: &Config, outcome: &Outcome, comparison: &Comparison) -> Option<Self> {
+    pub(super) fn reached(config: &Config, outcome: &Outcome) -> Option<Self> {
         // A search that could not tell states apart also says that it has reached a number of states.
-        if comparison.unresolved.is_some() {
+        if outcome.comparison.unresolved.is_some() {
             return None;
         }
         match (outcome.cut.as_ref()?, config.walks) {

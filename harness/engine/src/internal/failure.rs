@@ -8,7 +8,7 @@ use proofmark_check::source_location::Place;
 use proofmark_check::steps_text::{Format, UNSTYLED};
 use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{AnyModel, Comparison, Step};
+use proofmark_check::{AnyModel, Step};
 use std::fmt::Write as _;
 
 /// Fails the test unless the verdict is *ok*, and warns of a weak one. `next` says what to do about a violation.
@@ -16,19 +16,13 @@ use std::fmt::Write as _;
 /// # Panics
 /// Unless the verdict is *ok*.
 #[track_caller]
-pub fn require_ok(title: &str, judgement: &Judgement, comparison: &Comparison, next: &str) {
-    require_ok_of(None, title, judgement, comparison, next);
+pub fn require_ok(title: &str, judgement: &Judgement, next: &str) {
+    require_ok_of(None, title, judgement, next);
 }
 
 /// Like [`require_ok`]. With the model, the page of a violation can show its processes and messages.
 #[track_caller]
-pub(crate) fn require_ok_of(
-    model: Option<&AnyModel>,
-    title: &str,
-    judgement: &Judgement,
-    comparison: &Comparison,
-    next: &str,
-) {
+pub(crate) fn require_ok_of(model: Option<&AnyModel>, title: &str, judgement: &Judgement, next: &str) {
     match judgement.verdict {
         Verdict::Ok => {
             if let Some(clause) = verdict::weakness(judgement) {
@@ -39,7 +33,7 @@ pub(crate) fn require_ok_of(
             let report = violation(title, judgement, model) + next;
             panic!("{}", report.trim_end_matches('\n'))
         }
-        Verdict::Incomplete => panic!("{}", incomplete(title, judgement, comparison)),
+        Verdict::Incomplete => panic!("{}", incomplete(title, judgement)),
         Verdict::Vacuous => panic!("{}", vacuous(title, judgement)),
     }
 }
@@ -95,14 +89,14 @@ fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> St
     text + &closing
 }
 
-pub(super) fn incomplete(title: &str, judgement: &Judgement, comparison: &Comparison) -> String {
+pub(super) fn incomplete(title: &str, judgement: &Judgement) -> String {
     let mut text = format!("{title} is incomplete: {}\n", verdict::incomplete(judgement));
-    if comparison.undecided.is_empty() {
+    if judgement.undecided.is_empty() {
         let _ = writeln!(text, "distinct states so far: {}", count(judgement.distinct));
         return text + "Choose smaller constants, limit the model by `within_boundary`, or raise the limit.";
     }
 
-    for undecided in &comparison.undecided {
+    for undecided in &judgement.undecided {
         let _ = writeln!(text, "`{}` is out of reach after these steps:", plain(&undecided.property));
         text += &behaviour(&undecided.steps, None);
     }

@@ -207,8 +207,8 @@ fn note_hidden_actors(type_name: &str) {
 fn test_of<D: Describe>(model: &Arc<D>, type_name: &str, config: Config) -> ModelTest {
     let any = AnyModel::new(Arc::clone(model));
     let model = Arc::clone(model);
-    let search: Box<TypedSearch> = Box::new(move |query, selected, settings, watch| {
-        check_as(&model, &with_query(&AnyModel::new(Arc::clone(&model)), query), selected, settings, watch)
+    let search: Box<TypedSearch> = Box::new(move |query, selected, options, watch| {
+        check_as(&model, &with_query(&AnyModel::new(Arc::clone(&model)), query), selected, options, watch)
     });
     ModelTest::new(any, search, short_name(type_name), config)
 }
@@ -221,7 +221,7 @@ fn test_of_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHisto
     let any = AnyModel::new(Arc::clone(actors));
     let actors = Arc::clone(actors);
     let search: Box<TypedSearch> =
-        Box::new(move |query, selected, settings, watch| check_actors(&actors, query, selected, settings, watch));
+        Box::new(move |query, selected, options, watch| check_actors(&actors, query, selected, options, watch));
     ModelTest::new(any, search, short_name(type_name::<A>()), config)
 }
 

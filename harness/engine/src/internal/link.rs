@@ -91,7 +91,7 @@ use graph::Graph;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{AnyModel, Comparison, Settings, Watch};
+use proofmark_check::{AnyModel, Watch};
 use proofmark_vocabulary::Describe;
 use run::Context;
 use search::Spent;
@@ -162,7 +162,7 @@ pub struct Outcome {
     /// Clauses about what makes a pass much weaker than it looks.
     pub weaknesses: Vec<String>,
     /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
-    pub model: Option<(Judgement, Comparison)>,
+    pub model: Option<Judgement>,
     /// The pins that have passed, and on a [`Machine`] also the other runs.
     pub paths: Vec<Path>,
     /// Whether the model's `==` is known to omit a variable.
@@ -209,7 +209,7 @@ impl Link {
             model,
             place: Location::caller(),
             options: Options {
-                threads: config.settings.options.threads,
+                threads: config.options.threads,
                 seed: 0,
                 walk_steps: None,
                 max_transitions: 1_000_000,
@@ -328,7 +328,7 @@ impl Link {
         early.options.sample = Some(steps);
         early.options.walk_steps = None;
         early.options.timeout = timeout.map(|timeout| timeout / EARLY_DIVISOR);
-        let max_states = &mut early.config.settings.options.max_states;
+        let max_states = &mut early.config.options.max_states;
         *max_states = max_states.map(|stated| stated.min(graph.states().len() as u64));
         early.test(graph, max_memory, &Spent::default(), watch).map(Some)
     }
@@ -343,14 +343,14 @@ impl Link {
     ) -> Result<Outcome, String> {
         determinism::check_states(&self.model, &graph.expanded_states())?;
 
-        let mut settings = self.config.settings.clone();
-        max_memory.apply_to(&mut settings);
-        let model = self.check_model(&graph, settings, watch)?;
+        let mut options = self.config.options.clone();
+        max_memory.apply_to(&mut options);
+        let model = self.check_model(&graph, options, watch)?;
         let mut model_cut = None;
-        if let Some((judgement, comparison)) = &model {
+        if let Some(judgement) = &model {
             match judgement.verdict {
                 verdict::Verdict::Ok => {}
-                verdict::Verdict::Incomplete if comparison.undecided.is_empty() => {
+                verdict::Verdict::Incomplete if judgement.undecided.is_empty() => {
                     model_cut = Some(super::verdict::incomplete(judgement));
                 }
                 _ => return Ok(Outcome { model, ..Outcome::without_search(Verdict::WrongModel) }),
@@ -362,7 +362,7 @@ impl Link {
         let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, time, .. } =
             search::search(&context, spent, watch);
         match &model {
-            Some((judgement, _)) => weaknesses.extend(super::verdict::weakness(judgement)),
+            Some(judgement) => weaknesses.extend(super::verdict::weakness(judgement)),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
         }
         coverage.reservations.extend(self.unused_statements(model.is_some()));
@@ -420,7 +420,7 @@ impl Link {
     }
 
     fn max_memory(&self) -> MemoryLimit {
-        MemoryLimit::of(&self.config.settings)
+        MemoryLimit::of(&self.config.options)
     }
 
     /// Returns whether the model has anything of its own to check.
@@ -431,25 +431,25 @@ impl Link {
     fn check_model(
         &self,
         graph: &Graph,
-        mut settings: Settings,
+        mut options: proofmark_check::Options,
         watch: &dyn Watch,
-    ) -> Result<Option<(Judgement, Comparison)>, String> {
+    ) -> Result<Option<Judgement>, String> {
         let expected = &self.config.expected_failures;
         if !self.checks_model() {
             return Ok(None);
         }
         // The model may be infinite.
         if !graph.is_whole() {
-            settings.options.max_states.get_or_insert(graph.states().len() as u64);
+            options.max_states.get_or_insert(graph.states().len() as u64);
         }
 
         let model = Arc::new(self.model.clone());
         let check = ModelCheck {
             name: &self.name,
             file: self.model.file().unwrap_or(self.place.file()),
-            search: &|settings| proofmark_check::check_with(&model, &|_| true, settings, watch),
+            search: &|options| proofmark_check::check(&model, |_| true, options, watch),
         };
-        check.judge(&settings, expected).map(Some)
+        check.judge(&options, expected).map(Some)
     }
 }
 

@@ -10,7 +10,7 @@ use crate::{Config, Summary};
 use proofmark_check::internal::{DEADLOCK, Query, Sought, with_query};
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{AnyModel, Comparison, Options, Outcome, PropertyOutcome, Settings, Watch};
+use proofmark_check::{AnyModel, Options, Outcome, PropertyOutcome, Watch};
 use proofmark_vocabulary::Describe;
 use std::cell::Cell;
 use std::panic::Location;
@@ -28,19 +28,18 @@ pub(super) struct ModelTest {
 }
 
 /// The search that was compiled for the model's type.
-pub(super) type TypedSearch = dyn Fn(&Arc<Query>, &Selection<'_>, &Settings, &dyn Watch) -> Searched;
+pub(super) type TypedSearch = dyn Fn(&Arc<Query>, &Selection<'_>, &Options, &dyn Watch) -> Searched;
 
 /// Returns whether the property with a name is checked.
 pub(super) type Selection<'a> = dyn Fn(&str) -> bool + 'a;
 
-type Searched = Result<(Outcome, Comparison), String>;
+type Searched = Result<Outcome, String>;
 
 /// Result of one check of some properties.
 #[derive(Clone)]
 pub(super) struct Run {
     /// If there is a bound, this judges the states within it as if there were no others.
     pub(super) judgement: Judgement,
-    pub(super) comparison: Comparison,
     pub(super) query: Arc<Query>,
     pub(super) bound: Option<Bound>,
     /// Whether a violation has ended the check, so that other properties may be undecided.
@@ -57,7 +56,7 @@ impl ModelTest {
         config.refuse_conflicts();
         let environment = Environment::of_test();
         config.seed = environment.seed.or(config.seed);
-        config.settings.options.timeout = environment.time_limit.or(config.settings.options.timeout);
+        config.options.timeout = environment.time_limit.or(config.options.timeout);
 
         let name = config.name.clone().unwrap_or_else(|| default_name.to_owned());
         let file = model.file().unwrap_or(Location::caller().file());
@@ -107,14 +106,14 @@ impl ModelTest {
     #[track_caller]
     pub(super) fn run(&self, selected: &Selection<'_>) -> Run {
         let expected: Vec<_> = self.config.expected_failures.iter().filter(|name| selected(name)).cloned().collect();
-        self.judge(self.query(None), selected, self.config.settings_of_check(), &expected)
+        self.judge(self.query(None), selected, self.config.options_of_check(), &expected)
     }
 
     /// Searches for an example of a `sometimes` property. The result has it as the property's counterexample.
     #[track_caller]
     pub(super) fn run_for_example(&self, property: &'static str) -> Run {
-        let settings = until_first_finding(&self.config.settings_of_check());
-        self.judge(self.query(Some(Sought::Goal(property))), &|name| name == property, settings, &[])
+        let options = until_first_finding(&self.config.options_of_check());
+        self.judge(self.query(Some(Sought::Goal(property))), &|name| name == property, options, &[])
     }
 
     /// Fails the test unless the verdict is *ok*, and warns of a weak one.
@@ -123,11 +122,11 @@ impl ModelTest {
         match run.judgement.verdict {
             Verdict::Vacuous => panic!("{}", self.vacuous(run)),
             Verdict::Incomplete => {
-                panic!("{}{}", failure::incomplete(&self.name, &run.judgement, &run.comparison), self.bound_advice(run))
+                panic!("{}{}", failure::incomplete(&self.name, &run.judgement), self.bound_advice(run))
             }
             Verdict::Ok | Verdict::Violated => {
                 let advice = self.advice(&run.judgement);
-                failure::require_ok_of(Some(&self.model()), &self.name, &run.judgement, &run.comparison, advice);
+                failure::require_ok_of(Some(&self.model()), &self.name, &run.judgement, advice);
                 self.warn_of_bound(run);
             }
         }
@@ -152,7 +151,7 @@ impl ModelTest {
             Some(cut) if !run.judgement.complete => {
                 format!("{} is incomplete: {}; {lack}{}", self.name, plain(cut), self.bound_advice(run))
             }
-            _ => failure::incomplete(&self.name, &run.judgement, &run.comparison),
+            _ => failure::incomplete(&self.name, &run.judgement),
         }
     }
 
@@ -195,39 +194,38 @@ impl ModelTest {
     }
 
     #[track_caller]
-    fn judge(&self, query: Arc<Query>, selected: &Selection<'_>, settings: Settings, expected: &[String]) -> Run {
-        let fail_fast = settings.options.fail_fast;
+    fn judge(&self, query: Arc<Query>, selected: &Selection<'_>, options: Options, expected: &[String]) -> Run {
+        let fail_fast = options.fail_fast;
         let accepted = Cell::new(None);
-        let search = |settings: &Settings| -> Searched {
-            let (mut outcome, comparison) = self.explore(&query, selected, settings)?;
-            let reached = Bound::reached(&self.config, &outcome, &comparison);
-            if reached.is_some() && !has_stopped(&outcome, &settings.options) {
+        let search = |options: &Options| -> Searched {
+            let mut outcome = self.explore(&query, selected, options)?;
+            let reached = Bound::reached(&self.config, &outcome);
+            if reached.is_some() && !has_stopped(&outcome, options) {
                 let claims = with_query(&self.model, &query).claims();
-                bound::settle(&mut outcome, &claims, &|sought| self.seek(sought, settings))?;
+                bound::settle(&mut outcome, &claims, &|sought| self.seek(sought, options))?;
                 accepted.set(reached.filter(|_| outcome.cut.is_none()));
             }
-            Ok((outcome, comparison))
+            Ok(outcome)
         };
         let check = ModelCheck { name: &self.name, file: self.file, search: &search };
-        let (judgement, comparison) = judge(&self.name, settings, &|settings| check.judge(settings, expected));
+        let judgement = judge(&self.name, options, &|options| check.judge(options, expected));
 
         let bound = accepted.get();
         if let Some(bound) = bound {
             eprintln!("note: {}: checked {bound}, which is not exhaustive", self.name);
         }
         let has_stopped = fail_fast && judgement.verdict == Verdict::Violated;
-        Run { judgement, comparison, query, bound, has_stopped }
+        Run { judgement, query, bound, has_stopped }
     }
 
     /// Finds out whether a state within the bound satisfies a condition of a property.
-    fn seek(&self, sought: Sought, settings: &Settings) -> Result<Presence, String> {
+    fn seek(&self, sought: Sought, options: &Options) -> Result<Presence, String> {
         let selected = |name: &str| name == sought.property();
-        let (outcome, comparison) =
-            self.explore(&self.query(Some(sought)), &selected, &until_first_finding(settings))?;
+        let outcome = self.explore(&self.query(Some(sought)), &selected, &until_first_finding(options))?;
         if outcome.properties.iter().any(|property| property.counterexample().is_some()) {
             return Ok(Presence::Found);
         }
-        let has_reached_bound = Bound::reached(&self.config, &outcome, &comparison).is_some();
+        let has_reached_bound = Bound::reached(&self.config, &outcome).is_some();
         Ok(match outcome.cut {
             Some(cut) if !has_reached_bound => Presence::Unknown(cut),
             _ => Presence::Absent,
@@ -235,18 +233,18 @@ impl ModelTest {
     }
 
     /// Searches the model, or runs its random walks.
-    fn explore(&self, query: &Arc<Query>, selected: &Selection<'_>, settings: &Settings) -> Searched {
+    fn explore(&self, query: &Arc<Query>, selected: &Selection<'_>, options: &Options) -> Searched {
         let watch = SlowBuild { is_optimised: self.config.is_optimised };
         if self.config.walks.is_none() {
-            return (self.search)(query, selected, settings, &watch);
+            return (self.search)(query, selected, options, &watch);
         }
 
         let mut walks = Walks::default();
         walks.count = self.config.walks;
         walks.seed = self.config.seed.unwrap_or(walks.seed);
-        walks.length = settings.options.max_depth.unwrap_or(walks.length);
-        let simulated = simulate(&with_query(&self.model, query), selected, &settings.options, &walks, &watch)?;
-        Ok((simulated.outcome, simulated.comparison))
+        walks.length = options.max_depth.unwrap_or(walks.length);
+        let simulated = simulate(&with_query(&self.model, query), selected, options, &walks, &watch)?;
+        Ok(simulated.outcome)
     }
 }
 
@@ -268,11 +266,8 @@ fn has_stopped(outcome: &Outcome, options: &Options) -> bool {
     options.fail_fast && outcome.properties.iter().any(is_unexpected)
 }
 
-fn until_first_finding(settings: &Settings) -> Settings {
-    let mut settings = settings.clone();
-    settings.options.fail_fast = true;
-    settings.options.tolerated.clear();
-    settings
+fn until_first_finding(options: &Options) -> Options {
+    Options { fail_fast: true, tolerated: Vec::new(), ..options.clone() }
 }
 
 const BOUND_ADVICE: &str =

@@ -6,7 +6,7 @@ use proofmark_check::internal::DEADLOCK;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Comparison, Options, Outcome, Settings, Traversal, panics};
+use proofmark_check::{Options, Outcome, Traversal, panics};
 use proofmark_vocabulary::Constants;
 use std::fmt::{Display, Write as _};
 use std::panic::resume_unwind;
@@ -20,19 +20,18 @@ pub(super) struct ModelCheck<'a> {
     pub(super) search: &'a Search<'a, Outcome>,
 }
 
-/// A search, which fails if the settings do not fit the model.
-pub type Search<'a, T> = dyn Fn(&Settings) -> Result<(T, Comparison), String> + 'a;
+/// A search, which fails if the options do not fit the model.
+pub type Search<'a, T> = dyn Fn(&Options) -> Result<T, String> + 'a;
 
 impl ModelCheck<'_> {
     /// Searches the model, and returns the verdict.
-    pub(super) fn judge(&self, settings: &Settings, expected: &[String]) -> Result<(Judgement, Comparison), String> {
-        let mut settings = settings.clone();
-        settings.options.tolerated = expected.to_vec();
-        let (outcome, comparison) = (self.search)(&settings).map_err(with_method_names)?;
+    pub(super) fn judge(&self, options: &Options, expected: &[String]) -> Result<Judgement, String> {
+        let options = Options { tolerated: expected.to_vec(), ..options.clone() };
+        let outcome = (self.search)(&options).map_err(with_method_names)?;
         refuse_unknown_properties(expected, &outcome)?;
 
         let stated = |name: &str, kind: &str| Some(Place::of(self.file, name, kind)).filter(|at| at.line.is_some());
-        Ok((Judgement::of_search(request(self.name, &settings.options), outcome, &comparison, &stated), comparison))
+        Ok(Judgement::new(request(self.name, &options), outcome, &stated))
     }
 }
 
@@ -61,22 +60,23 @@ pub fn name_in_files(name: &str) -> &str {
 /// # Panics
 /// If the search fails or panics.
 #[track_caller]
-pub fn judge(name: &str, mut settings: Settings, search: &Search<'_, Judgement>) -> (Judgement, Comparison) {
-    settings.is_test = true;
-    let (judgement, comparison) = in_turn(name, || {
-        MemoryLimit::of(&settings).apply_to(&mut settings);
-        search(&settings)
+pub fn judge(name: &str, mut options: Options, search: &Search<'_, Judgement>) -> Judgement {
+    options.is_test = true;
+    let judgement = in_turn(name, || {
+        MemoryLimit::of(&options).apply_to(&mut options);
+        search(&options)
     });
-    print_reservations(name, &judgement, &comparison);
-    (judgement, comparison)
+    print_reservations(name, &judgement);
+    judgement
 }
 
-pub(crate) fn print_reservations(name: &str, judgement: &Judgement, comparison: &Comparison) {
+pub(crate) fn print_reservations(name: &str, judgement: &Judgement) {
+    let Judgement { comparison, traversal, .. } = judgement;
     if comparison.has_warning() {
         eprintln!("warning: {name}: {}", with_method_names(comparison.lines().join("\n  ")));
     }
-    if comparison.traversal != Traversal::DepthFirst
-        && let Some(remark) = comparison.traversal.remark()
+    if *traversal != Traversal::DepthFirst
+        && let Some(remark) = traversal.remark()
     {
         eprintln!("note: {name}: {remark}");
     }

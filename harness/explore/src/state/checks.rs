@@ -10,19 +10,15 @@ use std::sync::PoisonError;
 impl ExplorerState {
     /// Checks an open case whose check has begun, to its end, on the thread that calls.
     pub fn check(&self, open: &LoadedModel, options: &Options) {
-        let checked = proofmark_check::panics::catch(|| open.case.check_with(&options.clone().into(), &open.live));
+        let checked = proofmark_check::panics::catch(|| open.case.check(options, &open.live));
         let judged = match checked {
             Ok(judged) => judged,
             Err(said) => Err(format!("internal error while checking: {said}")),
         };
-        if let Ok((judgement, _)) = &judged {
+        if let Ok(judgement) = &judged {
             self.keep(judgement);
         }
-        let judged = judged
-            .as_ref()
-            .map_err(Clone::clone)
-            .map(|(judgement, comparison)| (judgement, comparison.has_warning().then(|| comparison.to_string())));
-        open.live.end_with(&open.case, judged);
+        open.live.end(&open.case, judged.as_ref().map_err(Clone::clone));
     }
 
     fn keep(&self, judgement: &Judgement) {

@@ -122,7 +122,7 @@ fn verdict_and_reason(outcome: &Outcome) -> (ConformVerdict, Option<String>) {
         Verdict::Incomplete(reason) => (ConformVerdict::Incomplete, reason.as_str()),
         Verdict::Vacuous(reason) => (ConformVerdict::Vacuous, reason.as_str()),
         Verdict::WrongModel => {
-            let verdict = match outcome.model.as_ref().map(|(judgement, _)| judgement.verdict) {
+            let verdict = match outcome.model.as_ref().map(|judgement| judgement.verdict) {
                 Some(verdict::Verdict::Violated) => ConformVerdict::Violated,
                 Some(verdict::Verdict::Vacuous) => ConformVerdict::Vacuous,
                 _ => ConformVerdict::Incomplete,

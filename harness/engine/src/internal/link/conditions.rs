@@ -2,7 +2,7 @@
 
 use super::thread_tags;
 use crate::internal::pool;
-use proofmark_check::Settings;
+use proofmark_check::Options;
 use proofmark_check::internal::MemoryLimit;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -34,8 +34,8 @@ impl Conditions {
     }
 
     /// Returns the limit at which the runs must end.
-    pub(super) fn memory_limit(&mut self, settings: &Settings) -> MemoryLimit {
-        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(settings)))
+    pub(super) fn memory_limit(&mut self, options: &Options) -> MemoryLimit {
+        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(options)))
     }
 }
 

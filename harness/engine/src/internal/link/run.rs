@@ -156,7 +156,7 @@ impl Context {
 
     /// Returns the limit at which the runs must end.
     pub(super) fn memory_limit(&self) -> MemoryLimit {
-        self.conditions().memory_limit(&self.link.config.settings)
+        self.conditions().memory_limit(&self.link.config.options)
     }
 
     /// Returns the journal, if the runs must keep one.

@@ -47,7 +47,7 @@ pub fn prepare(link: &mut Link, environment: &Environment) {
 
     // Without such a check, the limit would be reported as an option that has no effect.
     if link.checks_model() {
-        let timeout = &mut link.config.settings.options.timeout;
+        let timeout = &mut link.config.options.timeout;
         *timeout = environment.time_limit.or(*timeout);
     }
 }
@@ -143,12 +143,12 @@ pub fn run(link: &Link) -> Outcome {
 #[track_caller]
 pub fn require_conformance(link: &Link, outcome: &Outcome) {
     let name = &link.name;
-    if let Some((judgement, comparison)) = &outcome.model {
+    if let Some(judgement) = &outcome.model {
         // The coverage has a line about the boundary.
-        print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() }, comparison);
+        print_reservations(name, &Judgement { left_boundary: 0, ..judgement.clone() });
         if matches!(outcome.verdict, Verdict::WrongModel) {
             let next = "The model itself is wrong, so the code was not run.";
-            failure::require_ok_of(Some(&link.model), name, judgement, comparison, next);
+            failure::require_ok_of(Some(&link.model), name, judgement, next);
         }
     }
 

@@ -35,7 +35,7 @@ impl Model for Counter {
 /// taken nearly all of it.
 fn crowded() -> Option<Config> {
     let mut config = Config::new().max_memory(100 * memory::attainable()?);
-    config.settings.shares_memory = true;
+    config.options.shares_memory = true;
     Some(config)
 }
 
@@ -47,16 +47,16 @@ fn ballast() -> Vec<u8> {
 #[test]
 fn only_the_default_limit_is_shared() {
     for (mut config, is_shared) in [(Config::new(), true), (Config::new().max_memory(1 << 30), false)] {
-        MemoryLimit::of(&config.settings).apply_to(&mut config.settings);
-        assert_eq!(config.settings.shares_memory, is_shared);
-        assert_eq!(config.settings.options.memory.is_some(), !is_shared || memory::attainable().is_some());
+        MemoryLimit::of(&config.options).apply_to(&mut config.options);
+        assert_eq!(config.options.shares_memory, is_shared);
+        assert_eq!(config.options.memory.is_some(), !is_shared || memory::attainable().is_some());
     }
 }
 
 #[test]
 fn an_old_limit_is_lowered_at_once_even_if_it_was_raised() {
     let Some(config) = crowded() else { return };
-    let limit = MemoryLimit::of(&config.settings);
+    let limit = MemoryLimit::of(&config.options);
     for limit in [limit, limit.at_least(limit.whole() + 1)] {
         assert!(limit.current(100 << 20) < limit.whole() / 10);
     }
@@ -67,7 +67,7 @@ fn the_graph_stops_growing_once_other_processes_have_taken_its_memory() {
     const MAX_EDGES: u64 = 1_000;
     let Some(config) = crowded() else { return };
     let _ballast = ballast();
-    let shared = MemoryLimit::of(&config.settings);
+    let shared = MemoryLimit::of(&config.options);
     let stated = MemoryLimit::new(Some(shared.whole()));
 
     let edges = |limit| {
