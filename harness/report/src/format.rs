@@ -4,7 +4,6 @@ pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
 pub use proofmark_engine::internal::explanation::{explanation, reason_and_state};
-#[doc(hidden)]
 pub use proofmark_engine::internal::verdict::boundary_reservation;
 
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
@@ -30,9 +29,13 @@ pub fn reservations(judgement: &Judgement) -> Vec<String> {
 }
 
 /// Returns the reservations about single properties, without the one about the boundary, which a bound implies.
-#[doc(hidden)]
 pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
     sentences::partly_tested(judgement)
+}
+
+/// Returns the option of `conform` that selects a link, such as `--link trace-validation`.
+pub fn link_option(link: Link) -> String {
+    format!("--link {}", link.hyphenated())
 }
 
 /// Returns the reservations about a link that conforms, each as a clause. A single run or a short profile need not show

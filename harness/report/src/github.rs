@@ -6,7 +6,7 @@
 pub(crate) mod text;
 
 use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
-use super::{Report, Reservations, Run, WriteError, format};
+use super::{Report, Run, WriteError, format};
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
@@ -19,13 +19,7 @@ use text::{html_block, html_line, html_size, markdown, shortened};
 ///
 /// The runner shows the first ten as annotations and writes the others to the log. A warning then says so.
 pub fn annotations(report: &Report) -> String {
-    annotations_with_reservations(report, &Reservations::default())
-}
-
-/// Like [`annotations`], but with the places and the details of drivers.
-#[doc(hidden)]
-pub fn annotations_with_reservations(report: &Report, reservations: &Reservations) -> String {
-    commands(findings(report, reservations))
+    commands(findings(report))
 }
 
 pub(crate) fn commands(mut findings: Vec<Finding<'_>>) -> String {
@@ -110,7 +104,7 @@ impl Severity {
 }
 
 /// Lists what keeps the run from being ok, in the order of the run.
-fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Finding<'a>> {
+fn findings(report: &Report) -> Vec<Finding<'_>> {
     let mut findings = Vec::new();
     let mut add = |severity, place, title, message: String| {
         findings.push(Finding { severity, place, title, message: message.trim_end().to_owned() });
@@ -137,8 +131,8 @@ fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Findi
             add(Severity::Vacuous, None, format!("vacuous: {title}"), message);
         }
     }
-    for system in SystemView::all(report, reservations) {
-        let place = reservations.drivers.get(&system.title).map(|driver| (&*driver.place.file, driver.place.line));
+    for system in SystemView::all(report) {
+        let place = report.drivers.get(&system.title).map(|driver| (&*driver.place.file, driver.place.line));
         for link in system.links.iter().filter(|link| !is_good(&link.mark)) {
             let mut lines = vec![format!("{}.", format::capitalised(&link.findings.join("; ")))];
             lines.extend_from_slice(&link.reservations);
@@ -160,12 +154,12 @@ fn findings<'a>(report: &'a Report, reservations: &'a Reservations) -> Vec<Findi
 
 /// Returns the job summary in GitHub's Markdown, within GitHub's size limit.
 pub fn summary(report: &Report) -> String {
-    summary_within(report, &Reservations::default(), LARGEST_SUMMARY)
+    summary_within(report, LARGEST_SUMMARY)
 }
 
 /// Returns the summary in at most `most` bytes; empty if there is no room for its headline.
-fn summary_within(report: &Report, reservations: &Reservations, most: usize) -> String {
-    let page = PageView::new(report, reservations);
+fn summary_within(report: &Report, most: usize) -> String {
+    let page = PageView::new(report);
     let Some(mut summary) = Summary::new(most, page.tone, &page.headline, &page.lead) else { return String::new() };
     let remarks = page.remarks.iter().map(|remark| format!("- {} {}\n", symbol(remark.tone), markdown(&remark.words)));
     summary.list("", &remarks.collect::<Vec<_>>());
@@ -290,20 +284,7 @@ impl Summary {
 /// # Errors
 /// When the file cannot be written.
 pub fn append_summary(path: &Path, report: &Report) -> Result<(), WriteError> {
-    append_summary_with_reservations(path, report, &Reservations::default())
-}
-
-/// Like [`append_summary`], but also shows reservations below the headline.
-///
-/// # Errors
-/// When the file cannot be written.
-#[doc(hidden)]
-pub fn append_summary_with_reservations(
-    path: &Path,
-    report: &Report,
-    reservations: &Reservations,
-) -> Result<(), WriteError> {
-    append(path, |most| summary_within(report, reservations, most))
+    append(path, |most| summary_within(report, most))
 }
 
 /// Appends the summary that `within` returns for the number of bytes that are left.

@@ -3,7 +3,7 @@
 //! The picture of a state is the exception: it embeds the exported page of a counterexample, whose script draws it.
 
 use super::view::{Mark, PageView, Part, Section, Summary, drawings};
-use super::{Report, Reservations, WriteError, write_atomically};
+use super::{Report, WriteError, write_atomically};
 use askama::Template;
 use proofmark_vocabulary::{Message, Scene};
 use std::collections::BTreeMap;
@@ -28,32 +28,25 @@ pub type Diagrams = BTreeMap<String, Diagram>;
 /// # Panics
 /// Never: the template is compiled in and formats only what is already text.
 pub fn page(report: &Report) -> String {
-    render_results(report, PageView::new(report, &Reservations::default()), None)
+    render_results(report, PageView::new(report).with_diagrams(&report.diagrams), None)
 }
 
 /// Returns the names and contents of the pages, the index first. A report on one model or system is a single page.
-pub(super) fn pages(
-    report: &Report,
-    models: &[(&str, &str)],
-    diagrams: &Diagrams,
-    reservations: &Reservations,
-) -> Vec<(String, String)> {
-    let parts = Part::all(report, models);
+pub(super) fn pages(report: &Report) -> Vec<(String, String)> {
+    let parts = Part::all(report);
     if parts.len() <= 1 {
-        let view = PageView::new(report, reservations).with_diagrams(diagrams);
-        return vec![(INDEX.to_owned(), render_results(report, view, None))];
+        return vec![(INDEX.to_owned(), page(report))];
     }
 
     let mut pages = Vec::new();
     let mut summary = Summary::default();
     for part in &parts {
-        let reservations = reservations.about(&[&part.system, &part.model]);
-        let view = PageView::new(&part.report, &reservations).with_diagrams(diagrams);
+        let view = PageView::new(&part.report).with_diagrams(&report.diagrams);
         summary.add_counterexamples(&view, &part.file);
         pages.push((part.file.clone(), render_results(&part.report, view, Some(part.name()))));
     }
 
-    let index = render(report, PageView::of_index(report, reservations), summary, &parts, None);
+    let index = render(report, PageView::of_index(report), summary, &parts, None);
     pages.insert(0, (INDEX.to_owned(), index));
     pages
 }
@@ -106,43 +99,7 @@ pub(super) fn file(id: &str) -> String {
 /// # Errors
 /// When a file cannot be written. An older file is then unchanged.
 pub fn write(directory: &Path, report: &Report) -> Result<PathBuf, WriteError> {
-    write_with_models(directory, report, &[])
-}
-
-/// Like [`write()`], but shows each system together with its model. `models` has pairs of their names.
-///
-/// # Errors
-/// When a file cannot be written. An older file is then unchanged.
-pub fn write_with_models(directory: &Path, report: &Report, models: &[(&str, &str)]) -> Result<PathBuf, WriteError> {
-    write_with_diagrams(directory, report, models, &Diagrams::new())
-}
-
-/// Like [`write_with_models`], but also draws the counterexamples that have a diagram.
-///
-/// # Errors
-/// When a file cannot be written. An older file is then unchanged.
-pub fn write_with_diagrams(
-    directory: &Path,
-    report: &Report,
-    models: &[(&str, &str)],
-    diagrams: &Diagrams,
-) -> Result<PathBuf, WriteError> {
-    write_with_reservations(directory, report, models, diagrams, &Reservations::default())
-}
-
-/// Like [`write_with_diagrams`], but also shows reservations below the headline.
-///
-/// # Errors
-/// When a file cannot be written. An older file is then unchanged.
-#[doc(hidden)]
-pub fn write_with_reservations(
-    directory: &Path,
-    report: &Report,
-    models: &[(&str, &str)],
-    diagrams: &Diagrams,
-    reservations: &Reservations,
-) -> Result<PathBuf, WriteError> {
-    for (file, page) in pages(report, models, diagrams, reservations) {
+    for (file, page) in pages(report) {
         write_atomically(&directory.join(file), page)?;
     }
     for (file, drawing) in report.conformances.iter().flat_map(drawings) {

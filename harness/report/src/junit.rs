@@ -16,11 +16,10 @@
 //! suite but not on a case, so only the content of a violated property names its place.
 
 use super::view::{BehaviourView, LinkView, SystemView, expectation};
-use super::{Checked, Report, Reservations, Run, WriteError, format, write_atomically};
+use super::{Checked, Report, Run, format};
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict};
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
-use std::path::Path;
 use std::time::Duration;
 
 /// Returns the XML. The same report gives the same text.
@@ -28,33 +27,27 @@ use std::time::Duration;
 /// # Panics
 /// Never: the document is built and written in memory.
 pub fn xml(report: &Report) -> String {
-    xml_with_reservations(report, &Reservations::default())
-}
-
-/// Like [`xml`], but with a suite for the reservations, if there are any.
-#[doc(hidden)]
-pub fn xml_with_reservations(report: &Report, reservations: &Reservations) -> String {
     let mut suites: Vec<_> = report.checks.iter().map(|check| suite(report, check)).collect();
-    suites.extend(SystemView::all(report, reservations).iter().map(|system| system_suite(system, reservations)));
+    suites.extend(SystemView::all(report).iter().map(|system| system_suite(report, system)));
     if !report.mutants.is_empty() {
         let mut suite = TestSuite::new("mutants");
         suite.set_time(seconds(report.mutants.iter().map(|mutant| mutant.seconds).sum()));
         suite.add_test_cases(report.mutants.iter().map(|mutant| mutant_case(report, mutant)));
         suites.push(suite);
     }
-    suites.extend(reservations_suite(reservations));
+    suites.extend(reservations_suite(report));
     document(&report.run, suites)
 }
 
-fn reservations_suite(reservations: &Reservations) -> Option<TestSuite> {
+fn reservations_suite(report: &Report) -> Option<TestSuite> {
     const NAME: &str = "reservations";
     let mut suite = TestSuite::new(NAME);
-    if !reservations.left_out.is_empty() {
-        let message = format!("left out: {}", reservations.left_out.join("; "));
+    if !report.left_out.is_empty() {
+        let message = format!("left out: {}", report.left_out.join("; "));
         suite.add_test_case(skipped_case(NAME, "checks that were left out", &message));
     }
 
-    let clauses: Vec<_> = reservations.clauses().collect();
+    let clauses: Vec<_> = report.reservations.iter().map(|reservation| reservation.clause.as_str()).collect();
     if !clauses.is_empty() {
         let mut case = case(NAME, "reservations about the results", None);
         case.set_system_out(printable(&clauses.join("\n")));
@@ -91,14 +84,6 @@ fn complete_times(suite: &mut TestSuite) {
 /// Names the file that a suite tests.
 pub(crate) fn set_file(suite: &mut TestSuite, file: &str) {
     suite.extra.insert("file".into(), printable(file).into());
-}
-
-/// Writes the XML to a file.
-///
-/// # Errors
-/// When it cannot be written. An older file is then unchanged.
-pub fn write(path: &Path, report: &Report) -> Result<(), WriteError> {
-    write_atomically(path, xml(report))
 }
 
 fn suite(report: &Report, check: &Checked) -> TestSuite {
@@ -156,9 +141,9 @@ fn search_case(check: &Checked) -> TestCase {
     case
 }
 
-fn system_suite(system: &SystemView, reservations: &Reservations) -> TestSuite {
+fn system_suite(report: &Report, system: &SystemView) -> TestSuite {
     let mut suite = TestSuite::new(printable(&format!("code of {}", system.title)));
-    if let Some(driver) = reservations.drivers.get(&system.title) {
+    if let Some(driver) = report.drivers.get(&system.title) {
         set_file(&mut suite, &driver.place.file);
     }
     suite.add_test_cases(system.links.iter().map(|link| link_case(system, link)));

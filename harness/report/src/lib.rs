@@ -5,6 +5,7 @@
 //! Each format is a pure function of a [`Report`], so the same run gives the same bytes. The command line reads the
 //! clock, the environment and the machine.
 
+mod driver;
 mod files;
 pub mod format;
 pub mod github;
@@ -17,24 +18,13 @@ pub mod size;
 mod tests;
 mod view;
 
+pub use driver::DriverDetails;
+pub use files::{Files, file_in_report};
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
-#[doc(hidden)]
-pub use reservations::Reservations;
+pub use reservations::Reservation;
 
-/// Parts for the other crates of proofmark. They are not public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::files::{Files, file_in_report};
-    pub use crate::reservations::{DriverDetails, files_of};
-
-    /// Returns the option of `conform` that selects a link, such as `--link trace-validation`.
-    pub fn link_option(link: super::Link) -> String {
-        format!("--link {}", link.hyphenated())
-    }
-}
-
-use internal::link_option;
+use format::link_option;
 use proofmark_check::Cut;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
@@ -44,7 +34,7 @@ use proofmark_vocabulary::{Counts, Value};
 use std::collections::BTreeMap;
 
 /// Results of one run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Report {
     /// The run itself.
     pub run: Run,
@@ -56,10 +46,22 @@ pub struct Report {
     pub mutants: Vec<MutantResult>,
     /// Pages that show a counterexample step by step, by its ID. Some counterexamples may have none.
     pub pages: BTreeMap<String, String>,
+    /// Diagrams by the IDs of their counterexamples.
+    pub diagrams: html::Diagrams,
+    /// The saved failures in the report's directory.
+    pub files: Files,
+    /// The name of each system's model, by the name of the system. One page shows both.
+    pub models: BTreeMap<String, String>,
+    /// The details of each driver that ran, by its name.
+    pub drivers: BTreeMap<String, DriverDetails>,
+    /// The checks that the options of the run have excluded, such as `3 larger bounds`.
+    pub left_out: Vec<String>,
+    /// Remarks that qualify the results. Each format shows all of them.
+    pub reservations: Vec<Reservation>,
 }
 
 /// Command, time and machine of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Run {
     /// Name of the program, with which every command in the report begins.
     pub program: String,
@@ -81,7 +83,7 @@ pub struct Run {
 }
 
 /// Machine of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Machine {
     /// Number of processors available to the run.
     pub cores: usize,

@@ -3,7 +3,7 @@
 
 mod sample;
 
-use super::{Conclusion, Report, Reservations, format, github, html, junit};
+use super::{Conclusion, Report, format, github, html, junit};
 use proofmark_check::Step;
 use proofmark_check::verdict::PropertyVerdict;
 use proofmark_conform::outcome::Conformance;
@@ -23,7 +23,7 @@ fn the_page_of_a_run_with_everything_that_can_go_wrong() {
 
 #[test]
 fn the_index_of_a_run_with_several_models() {
-    let (_, index) = &html::pages(&mixed(), MODELS, &html::Diagrams::new(), &Reservations::default())[0];
+    let (_, index) = &html::pages(&mixed())[0];
     assert_data_eq!(without_styles(index), file!["samples/index.html"].raw());
 }
 
@@ -33,12 +33,10 @@ fn without_styles(page: &str) -> String {
     page.split("<style>").map(|part| part.split_once("</style>\n").map_or(part, |(_, rest)| rest)).collect()
 }
 
-const MODELS: &[(&str, &str)] = &[("two-phase-commit", "two-phase-commit")];
-
 #[test]
 fn the_index_links_to_pages_that_have_every_result() {
     let report = mixed();
-    let pages = html::pages(&report, MODELS, &html::Diagrams::new(), &Reservations::default());
+    let pages = html::pages(&report);
     let ((_, index), parts) = pages.split_first().unwrap();
     assert!(parts.len() > 1);
     for (file, page) in parts {
@@ -65,7 +63,7 @@ fn the_index_links_each_counterexample_and_its_page_embeds_the_picture() {
     let of_links = report.conformances.iter().filter_map(|found| Some(found.divergence.as_ref()?.id.clone()));
     let ids: Vec<_> = of_checks.chain(of_links).collect();
     report.pages = ids.iter().filter(|id| !id.is_empty()).map(|id| (id.clone(), String::new())).collect();
-    let pages = html::pages(&report, MODELS, &html::Diagrams::new(), &Reservations::default());
+    let pages = html::pages(&report);
     let ((_, index), parts) = pages.split_first().unwrap();
 
     let mut linked = 0;
@@ -110,7 +108,7 @@ fn the_index_stays_small_and_names_cannot_leave_its_directory() {
         check.judgement.model = name.into();
         report.checks.extend(vec![check; 150]);
     }
-    let pages = html::pages(&report, MODELS, &html::Diagrams::new(), &Reservations::default());
+    let pages = html::pages(&report);
     assert!(pages[0].1.len() < 30_000, "{}", pages[0].1.len());
     let files: Vec<_> = pages.iter().map(|(file, _)| file).filter(|file| file.contains("a-b")).collect();
     assert!(files.len() == 2 && files[0] == "model----a-b.html" && files[0] != files[1], "{files:?}");
@@ -118,11 +116,13 @@ fn the_index_stays_small_and_names_cannot_leave_its_directory() {
 
 #[test]
 fn a_page_has_the_reservations_about_the_run_and_about_its_subject() {
-    let mut reservations = Reservations::default();
-    reservations.leave_out(&["7 larger bounds".to_owned()]);
-    reservations.add_about("two-phase-commit", "a doubt about <commits>".to_owned());
+    let pages_of = |mut report: Report| {
+        report.left_out.push("7 larger bounds".to_owned());
+        report.add_reservation_about("two-phase-commit", "a doubt about <commits>".to_owned());
+        html::pages(&report)
+    };
 
-    let pages = html::pages(&sound(), MODELS, &html::Diagrams::new(), &reservations);
+    let pages = pages_of(sound());
     assert!(pages.len() > 2);
     for (file, page) in pages {
         assert!(page.contains("7 larger bounds") && !page.contains("All checks passed"), "{file}");
@@ -130,7 +130,7 @@ fn a_page_has_the_reservations_about_the_run_and_about_its_subject() {
         assert_eq!(page.contains("doubt about &#60;commits"), is_concerned, "{file}");
     }
 
-    let (_, failed) = &html::pages(&mixed(), MODELS, &html::Diagrams::new(), &reservations)[0];
+    let (_, failed) = &pages_of(mixed())[0];
     assert!(failed.contains("violated</h1>") && failed.contains("7 larger bounds"));
 }
 

@@ -17,7 +17,7 @@ pub(super) use matrix::{expectation, outcome};
 pub(super) use summary::{Section, Summary};
 
 use super::files::MutantKey;
-use super::{Checked, Conclusion, Report, Reservations, format};
+use super::{Checked, Conclusion, Report, Reservation, format};
 use matrix::{MatrixView, reported};
 use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::outcome::ConformVerdict;
@@ -123,8 +123,8 @@ pub(super) struct MutantView {
 }
 
 impl PageView {
-    pub(super) fn new(report: &Report, reservations: &Reservations) -> Self {
-        let (systems, matrices) = (SystemView::all(report, reservations), MatrixView::all(report));
+    pub(super) fn new(report: &Report) -> Self {
+        let (systems, matrices) = (SystemView::all(report), MatrixView::all(report));
         let mut models: Vec<ModelView> = Vec::new();
         for (at, check) in report.checks.iter().enumerate() {
             let view = CheckView::new(report, check, at + 1);
@@ -139,7 +139,7 @@ impl PageView {
         }
         Self {
             tone: tone(report.conclusion()),
-            headline: headline(report, reservations),
+            headline: headline(report),
             lead: lead(report),
             remarks: remarks(report, &systems, &matrices),
             models,
@@ -151,22 +151,22 @@ impl PageView {
             kinds: kinds(report),
             run: run_facts(report),
         }
-        .with_reservations(reservations)
-        .with_files(&reservations.files)
+        .with_reservations(report)
+        .with_files(&report.files)
     }
 
     /// Adds reservations to the remarks. A run that left out checks does not claim that all have passed.
-    fn with_reservations(mut self, reservations: &Reservations) -> Self {
+    fn with_reservations(mut self, report: &Report) -> Self {
         let mut added = Vec::new();
-        if !reservations.left_out.is_empty() {
-            added.push(Mark::new("open", format!("Left out of this run: {}.", reservations.left_out.join("; "))));
+        if !report.left_out.is_empty() {
+            added.push(Mark::new("open", format!("Left out of this run: {}.", report.left_out.join("; "))));
             if self.tone == tone(Conclusion::Ok) {
                 self.headline = "The checks that ran passed".into();
             }
         }
-        added.extend(
-            reservations.clauses().map(|clause| Mark::new("open", format!("{}.", format::capitalised(clause)))),
-        );
+        for Reservation { clause, .. } in &report.reservations {
+            added.push(Mark::new("open", format!("{}.", format::capitalised(clause))));
+        }
 
         let failures = self.remarks.iter().take_while(|remark| remark.is_failure()).count();
         self.remarks.splice(failures..failures, added);
@@ -312,12 +312,12 @@ fn worst_first<T>(items: &mut [T], tone_of: fn(&T) -> &'static str) {
     }
 }
 
-fn headline(report: &Report, reservations: &Reservations) -> String {
+fn headline(report: &Report) -> String {
     // A driver's run violates only the properties of its model.
     let mut violated = report.conformances.iter().filter(|found| found.verdict == ConformVerdict::Violated);
-    let is_of_code = violated.any(|found| !reservations.drivers.contains_key(&found.system));
+    let is_of_code = violated.any(|found| !report.drivers.contains_key(&found.system));
     match report.conclusion() {
-        Conclusion::Ok if reservations.drivers.values().any(|driver| !driver.is_complete) => {
+        Conclusion::Ok if report.drivers.values().any(|driver| !driver.is_complete) => {
             format!("{} in a sample", sound_headline(report))
         }
         Conclusion::Ok => sound_headline(report).into(),

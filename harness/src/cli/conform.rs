@@ -16,8 +16,8 @@ use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use proofmark_registry::internal::{driver, has_trace_format};
 use proofmark_registry::{Case, InputError, Registry, SystemEntry};
+use proofmark_report::format::link_option;
 use proofmark_report::format::{self, count, duration, plural};
-use proofmark_report::internal::link_option;
 use proofmark_report::write_atomically;
 use std::path::Path;
 
@@ -351,7 +351,7 @@ pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: 
         let title = format!("{}, {}", found.system, found.link.name());
         let limits = limits(&found.cases).into_iter().map(|limit| format!("limit of {limit}"));
         for clause in format::link_reservations(&found).into_iter().chain(limits) {
-            session.reservations.add_about(&found.system, format!("in {title}: {clause}"));
+            session.report.add_reservation_about(&found.system, format!("in {title}: {clause}"));
         }
     }
     session.remember_conformance(found);

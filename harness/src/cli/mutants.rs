@@ -335,7 +335,7 @@ fn keep_wrong_evidence(session: &mut Session<'_>, case: &Case, result: &MutantRe
     drop(watcher);
     if let Some(Some((id, saved))) = session.attempt(outcome(&label, found)) {
         session.keep_one(&id, &saved);
-        proofmark_report::internal::files_of(&mut session.reservations).add_mutant(result, id);
+        session.report.files.add_mutant(result, id);
     }
 }
 

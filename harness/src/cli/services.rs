@@ -8,8 +8,7 @@ use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
 use proofmark_conform::links::Link;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
 use proofmark_registry::{InputError, Registry};
-use proofmark_report::format;
-use proofmark_report::internal::link_option;
+use proofmark_report::format::{self, link_option};
 use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
 

@@ -15,7 +15,7 @@ use proofmark_explore::view::RunView;
 use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::store::{self, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
-use proofmark_report::{Checked, Reservations, WriteError, format};
+use proofmark_report::{Checked, Report, WriteError, format};
 use proofmark_vocabulary::Counts;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -41,9 +41,8 @@ pub(super) struct Session<'a> {
     lost: bool,
     /// The worst exit code of the parts that failed while the run continued.
     failed: u8,
-    checks: Vec<Checked>,
-    conformances: Vec<Conformance>,
-    mutants: Vec<MutantResult>,
+    /// The results so far.
+    pub(super) report: Report,
     /// The counterexamples of this run by their IDs, for the report's directory.
     failures: BTreeMap<String, store::Saved>,
     /// The failed runs of drivers, by their IDs.
@@ -52,8 +51,6 @@ pub(super) struct Session<'a> {
     pub(super) has_sample: bool,
     /// Requested work that was not done.
     undone: Option<String>,
-    /// Remarks that qualify the results, for the reports.
-    pub(super) reservations: Reservations,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
     /// Whether searches keep all states and compare them with `==`.
@@ -78,14 +75,11 @@ impl<'a> Session<'a> {
             warned_not_stored: false,
             lost: false,
             failed: exit::OK,
-            checks: Vec::new(),
-            conformances: Vec::new(),
-            mutants: Vec::new(),
+            report: Report::default(),
             failures: BTreeMap::new(),
             failed_runs: BTreeMap::new(),
             has_sample: false,
             undone: None,
-            reservations: Reservations::default(),
             limits: Vec::new(),
             exact: false,
             compared: Vec::new(),
@@ -165,7 +159,7 @@ impl<'a> Session<'a> {
             let boundary = format::boundary_reservation(&judgement);
             let clauses = human::all_reservations(&judgement);
             for clause in clauses.into_iter().filter(|clause| Some(clause) != boundary.as_ref()) {
-                self.reservations.add_about(row.target.0, format!("in {label}: {clause}"));
+                self.report.add_reservation_about(row.target.0, format!("in {label}: {clause}"));
             }
         }
         let mut purpose = case.bound.about.to_owned();
@@ -196,14 +190,14 @@ impl<'a> Session<'a> {
                 format::count(depth)
             ));
         }
-        self.checks.push(checked);
+        self.report.checks.push(checked);
         Ok((judgement, extra))
     }
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
     pub(super) fn explore(&mut self, row: &ModelEntry, case: &Case, options: &Options) -> Result<Judgement, Failure> {
         let (judgement, _) = self.check(row, case, options)?;
-        self.checks.pop();
+        self.report.checks.pop();
         Ok(judgement)
     }
 
@@ -220,12 +214,12 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn remember_conformance(&mut self, found: Conformance) {
-        self.conformances.push(found);
+        self.report.conformances.push(found);
     }
 
     /// Returns whether a number of states or interleavings differs from the recorded one.
     pub(super) fn has_other_counts(&self) -> bool {
-        let mut cases = self.conformances.iter().flat_map(|found| &found.cases);
+        let mut cases = self.report.conformances.iter().flat_map(|found| &found.cases);
         self.other_counts > 0 || cases.any(CaseResult::differs_from_record)
     }
 
@@ -236,11 +230,11 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn conformances(&self) -> &[Conformance] {
-        &self.conformances
+        &self.report.conformances
     }
 
     pub(super) fn remember(&mut self, mutant: MutantResult) {
-        self.mutants.push(mutant);
+        self.report.mutants.push(mutant);
     }
 
     /// Reports the work that was skipped because the user or the time limit stopped the run.
@@ -285,11 +279,11 @@ impl<'a> Session<'a> {
     }
 
     pub(super) fn checks(&self) -> &[Checked] {
-        &self.checks
+        &self.report.checks
     }
 
     pub(super) fn mutants(&self) -> &[MutantResult] {
-        &self.mutants
+        &self.report.mutants
     }
 
     /// Prints a judgement in full, and a hint if a mutant survived it.
@@ -306,7 +300,7 @@ impl<'a> Session<'a> {
             extra: &'a serde_json::Map<String, serde_json::Value>,
         }
         if let Some(clause) = format::boundary_reservation(judgement) {
-            self.reservations.add_about(&judgement.model, format!("in {}: {clause}", human::title(judgement)));
+            self.report.add_reservation_about(&judgement.model, format!("in {}: {clause}", human::title(judgement)));
         }
         if self.json() {
             let reservations = human::all_reservations(judgement);

@@ -49,7 +49,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         if !session.json() && (!session.global.quiet || verdict == ConformVerdict::Ok) {
             session.out.line(format_args!("{:12}{FAINT}{clause}{FAINT:#}", ""));
         }
-        session.reservations.add(clause);
+        session.report.add_reservation(clause);
     }
     report_skipped(session, followed.skipped);
     if let Some(file) = &asked.shrink {
@@ -99,7 +99,7 @@ fn record(session: &mut Session<'_>, followed: &TraceResult) -> Result<(), Failu
         if !session.json() {
             session.out.line(format_args!("{:12}{DOUBT}{}{DOUBT:#}", "", plain_lines(&clause)));
         }
-        session.reservations.add(clause);
+        session.report.add_reservation(clause);
     }
     let has_assumed_steps = assumed_steps.as_ref().is_some_and(|steps| !steps.is_empty());
     if has_assumed_steps && found.verdict == ConformVerdict::Ok && !session.json() && !session.global.quiet {
@@ -118,7 +118,7 @@ fn report_skipped(session: &mut Session<'_>, skipped: Option<Skipped>) {
     } else {
         session.out.line(format_args!("{:12}{skipped}", ""));
     }
-    session.reservations.add(skipped);
+    session.report.add_reservation(skipped);
 }
 
 /// Writes the fewest events that diverge in the same way, and returns what to tell the user.

@@ -30,7 +30,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     let registry = session.registry;
     let work = Work::plan(session, registry, args)?;
     session.refuse_unwritable()?;
-    session.reservations.leave_out(&summary::left_out(args, &work));
+    session.report.left_out = summary::left_out(args, &work);
 
     let (mut code, checked) = check(session, &work.cases, args.profile)?;
     code = exit::worse(code, drivers::conform(session, &work.drivers, conform::Shown::Brief));
@@ -223,7 +223,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
         code = exit::worse(code, found);
         let file = file.display();
         let (field, style) = if found == exit::OK {
-            session.reservations.add(format!("{file}: {text}"));
+            session.report.add_reservation(format!("{file}: {text}"));
             ("reservation", DOUBT)
         } else {
             session.leave_undone(format!("the pinned counterexample {file} did not pass: {text}"));

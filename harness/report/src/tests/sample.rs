@@ -3,7 +3,7 @@
 use crate::{Checked, Conclusion, Machine, Report, Run};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
-use proofmark_check::{Counterexample, Step};
+use proofmark_check::{Comparison, Counterexample, Step, Traversal};
 use proofmark_conform::history::{Drawing, History, Linearizability, Obstacle, Stuck};
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::links::Link;
@@ -20,7 +20,8 @@ pub(super) fn sound() -> Report {
         checks: vec![transaction(), two_phase(3), naive_lock()],
         conformances: conforming(),
         mutants: [vec![killed()], mutants_of_code()].concat(),
-        pages: BTreeMap::new(),
+        models: [("two-phase-commit".into(), "two-phase-commit".into())].into(),
+        ..Report::default()
     }
 }
 
@@ -36,7 +37,8 @@ pub(super) fn mixed() -> Report {
             unforeseen_mutants_of_code(),
         ]
         .concat(),
-        pages: BTreeMap::new(),
+        models: [("two-phase-commit".into(), "two-phase-commit".into())].into(),
+        ..Report::default()
     }
 }
 
@@ -58,13 +60,7 @@ pub(super) fn partly_judged() -> Report {
 }
 
 pub(super) fn nothing() -> Report {
-    Report {
-        run: run("proofmark verify", &[]),
-        checks: Vec::new(),
-        conformances: Vec::new(),
-        mutants: Vec::new(),
-        pages: BTreeMap::new(),
-    }
+    Report { run: run("proofmark verify", &[]), ..Report::default() }
 }
 
 pub(super) fn conclusion_of(check: &Checked) -> Conclusion {
@@ -123,6 +119,10 @@ fn judgement(model: &str, bound: &str) -> Judgement {
         properties: Vec::new(),
         actions: Vec::new(),
         vacuities: Vec::new(),
+        comparison: Comparison::default(),
+        traversal: Traversal::default(),
+        undecided: Vec::new(),
+        favours_depth_first: false,
     }
 }
 

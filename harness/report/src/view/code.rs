@@ -2,8 +2,8 @@
 
 use super::Mark;
 use super::divergence::DivergenceView;
-use crate::reservations::DriverDetails;
-use crate::{Report, Reservations, format};
+use crate::DriverDetails;
+use crate::{Report, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -72,7 +72,7 @@ pub(crate) struct CountsView {
 
 impl SystemView {
     /// Returns the systems in the order of the run. A system with a planted bug counts as another one.
-    pub(crate) fn all(report: &Report, reservations: &Reservations) -> Vec<Self> {
+    pub(crate) fn all(report: &Report) -> Vec<Self> {
         let mut systems: Vec<(&str, Option<&str>, Vec<&Conformance>)> = Vec::new();
         for found in &report.conformances {
             let (system, mutant) = (found.system.as_str(), found.mutant.as_deref());
@@ -84,7 +84,7 @@ impl SystemView {
         let systems = (1..).zip(systems);
         systems
             .map(|(number, (system, mutant, found))| {
-                Self::new(report, number, system, mutant, found, reservations.drivers.get(system))
+                Self::new(report, number, system, mutant, found, report.drivers.get(system))
             })
             .collect()
     }

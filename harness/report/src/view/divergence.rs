@@ -1,7 +1,7 @@
 //! Divergences: what the model allows beside what the code does.
 
 use super::Entry;
-use crate::reservations::DriverDetails;
+use crate::DriverDetails;
 use crate::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;

@@ -1,7 +1,7 @@
 //! The index of a report: a row for each system and each other model, which links to a page of its own.
 
 use super::{Mark, PageView, matrix, tone, worst, worst_first};
-use crate::{Checked, Conclusion, Report, Reservations, format};
+use crate::{Checked, Conclusion, Report, Reservation, format};
 use proofmark_check::verdict::Verdict;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::ConformVerdict;
@@ -20,15 +20,15 @@ pub(crate) struct Part {
 }
 
 impl Part {
-    /// Splits a report, failures first. `models` has pairs of a system and its model.
-    pub(crate) fn all(report: &Report, models: &[(&str, &str)]) -> Vec<Self> {
+    /// Splits a report, failures first.
+    pub(crate) fn all(report: &Report) -> Vec<Self> {
         let of_code = report.mutants.iter().filter(|mutant| mutant.link != Link::Model).map(|mutant| &mutant.target);
         let systems = report.conformances.iter().map(|found| &found.system).chain(of_code);
         let checked = report.checks.iter().map(|check| &check.judgement.model);
         let mut parts: Vec<Self> = Vec::new();
         for system in systems {
             if parts.iter().all(|part| part.system.as_ref() != Some(system)) {
-                let model = models.iter().find(|(name, _)| name == system).map(|&(_, model)| model);
+                let model = report.models.get(system).map(String::as_str);
                 parts.push(Self::new(report, Some(system), model, &parts));
             }
         }
@@ -47,6 +47,10 @@ impl Part {
         let is_own = |mutant: &&MutantResult| {
             Some(mutant.target.as_str()) == if mutant.link == Link::Model { model } else { system }
         };
+        let is_concerned = |reservation: &&Reservation| {
+            let subject = reservation.subject.as_deref();
+            subject.is_none() || subject == system || subject == model
+        };
         let report = Report {
             run: whole.run.clone(),
             checks: checks.cloned().collect(),
@@ -54,6 +58,11 @@ impl Part {
             mutants: whole.mutants.iter().filter(is_own).cloned().collect(),
             // A page needs to know only which counterexamples have pages.
             pages: whole.pages.keys().map(|id| (id.clone(), String::new())).collect(),
+            files: whole.files.clone(),
+            drivers: whole.drivers.clone(),
+            left_out: whole.left_out.clone(),
+            reservations: whole.reservations.iter().filter(is_concerned).cloned().collect(),
+            ..Report::default()
         };
         let kind = if system.is_some() { "system" } else { "model" };
         let name = system.or(model).unwrap_or_default().chars().take(MAX_NAME);
@@ -94,8 +103,8 @@ impl Part {
 
 impl PageView {
     /// Returns the view of the index: the conclusion and all that went wrong. Its table replaces the other details.
-    pub(crate) fn of_index(report: &Report, reservations: &Reservations) -> Self {
-        let mut view = Self::new(report, reservations);
+    pub(crate) fn of_index(report: &Report) -> Self {
+        let mut view = Self::new(report);
         view.models.clear();
         view.systems.clear();
         view.mutants.clear();

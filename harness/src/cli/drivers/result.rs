@@ -11,8 +11,8 @@ use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_engine::driver::Coverage;
 use proofmark_engine::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
 use proofmark_registry::internal::driver;
+use proofmark_report::DriverDetails;
 use proofmark_report::format::{self, count, duration, plural};
-use proofmark_report::internal::DriverDetails;
 use serde_json::json;
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ impl<'a> DriverResult<'a> {
             self.print(session, shown);
         }
         self.details.place = self.details.place.within_repository();
-        session.reservations.add_driver(&self.found.system, self.details);
+        session.report.add_driver(&self.found.system, self.details);
         session.remember_conformance(self.found);
         Ok(())
     }

@@ -12,8 +12,7 @@ use proofmark_registry::internal::driver;
 use proofmark_registry::store;
 use proofmark_report::histories::HistoryReport;
 use proofmark_report::html::Diagrams;
-use proofmark_report::internal::{file_in_report, files_of};
-use proofmark_report::{self as report, Machine, Report, Run, WriteError};
+use proofmark_report::{self as report, Machine, Report, Run, WriteError, file_in_report};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -105,9 +104,9 @@ impl Session<'_> {
             return;
         }
         if self.compared.contains(&Compared::Sample) {
-            self.reservations.add(verify::compared(&self.compared));
+            self.report.add_reservation(verify::compared(&self.compared));
         }
-        let mut report = self.assemble();
+        let mut report = Report { run: self.run(), ..std::mem::take(&mut self.report) };
         if let Some(directory) = wanted {
             match self.write_directory(&directory, &mut report) {
                 Ok(page) if !self.json() => self.out.line(format_args!("report: {}", page.display())),
@@ -117,7 +116,7 @@ impl Session<'_> {
             }
         }
         if let Some(file) = &self.global.junit {
-            let xml = report::junit::xml_with_reservations(&within_repository(report.clone()), &self.reservations);
+            let xml = report::junit::xml(&within_repository(report.clone()));
             if let Err(error) = report::write_atomically(file, xml) {
                 self.lose(&error);
             }
@@ -130,18 +129,18 @@ impl Session<'_> {
     /// Writes the pages of a report and the files of its failures, and returns the path of the index.
     fn write_directory(&mut self, directory: &Path, report: &mut Report) -> Result<PathBuf, WriteError> {
         for (id, saved) in &self.failures {
-            files_of(&mut self.reservations).write(directory, id, saved)?;
+            report.files.write(directory, id, saved)?;
         }
         if self.global.report.is_none() {
             self.remove_earlier_failures(directory);
         }
 
-        let diagrams;
-        (report.pages, diagrams) = self.pages(report);
+        (report.pages, report.diagrams) = self.pages(report);
         let systems = self.registry.systems().iter();
         let drivers = driver::all(self.registry).iter().map(|entry| (entry.name, entry.name));
-        let models: Vec<_> = systems.map(|system| (system.name, system.links.model())).chain(drivers).collect();
-        report::html::write_with_reservations(directory, report, &models, &diagrams, &self.reservations)
+        let models = systems.map(|system| (system.name, system.links.model())).chain(drivers);
+        report.models = models.map(|(system, model)| (system.to_owned(), model.to_owned())).collect();
+        report::html::write(directory, report)
     }
 
     /// Removes the files of earlier runs' failures from a report, but only those of which the store has a copy.
@@ -226,9 +225,9 @@ impl Session<'_> {
 
     fn annotate(&mut self, report: &Report) {
         let located = within_repository(report.clone());
-        self.print_annotations(&report::github::annotations_with_reservations(&located, &self.reservations));
+        self.print_annotations(&report::github::annotations(&located));
         if let Some(summary) = summary_file()
-            && let Err(error) = report::github::append_summary_with_reservations(&summary, report, &self.reservations)
+            && let Err(error) = report::github::append_summary(&summary, report)
         {
             self.lose(&error);
         }
@@ -249,16 +248,6 @@ impl Session<'_> {
             },
             options: self.limits.clone(),
             undone: self.undone.take(),
-        }
-    }
-
-    fn assemble(&mut self) -> Report {
-        Report {
-            run: self.run(),
-            checks: std::mem::take(&mut self.checks),
-            conformances: std::mem::take(&mut self.conformances),
-            mutants: std::mem::take(&mut self.mutants),
-            pages: BTreeMap::new(),
         }
     }
 }
