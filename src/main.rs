@@ -14,7 +14,7 @@ fn main() -> ExitCode {
     }
     let added = Added::new(proofmark_ring_cli::commands());
     let added = added.group("Commands for running the store", proofmark_kv::commands());
-    cli::main_with_groups(proofmark::registry, &added, run_added_command)
+    cli::main_with(proofmark::registry, &added, run_added_command)
 }
 
 /// Runs the command that the first argument names, which is not one of the harness.

@@ -36,8 +36,6 @@ mod tuning;
 mod verify;
 mod watch;
 
-// Only our own program has groups of commands.
-#[doc(hidden)]
 pub use added::Added;
 
 use args::{Cli, Command};
@@ -79,19 +77,9 @@ pub fn main_with_arguments(registry: Registry, arguments: &[&str]) -> ExitCode {
 
 /// Runs the command line like [`main`], with additional commands in the help, the completions and the man page.
 ///
-/// If the first argument names one of `commands`, this only calls `run_command`, which parses the arguments itself. The
+/// If the first argument names one of `added`, this only calls `run_command`, which parses the arguments itself. The
 /// options of the harness do not apply then, and it installs no handlers for signals and panics.
 pub fn main_with(
-    registry: impl FnOnce() -> Registry,
-    commands: &[clap::Command],
-    run_command: impl FnOnce() -> ExitCode,
-) -> ExitCode {
-    main_with_groups(registry, &Added::new(commands.to_vec()), run_command)
-}
-
-/// Runs the command line like [`main_with`], with headings for the added commands in the help.
-#[doc(hidden)]
-pub fn main_with_groups(
     registry: impl FnOnce() -> Registry,
     added: &Added,
     run_command: impl FnOnce() -> ExitCode,

@@ -16,15 +16,14 @@
 pub mod cli;
 pub mod testing;
 
-pub use proofmark_check::{actors, memory, source_location, verdict};
+pub use proofmark_check::{actors, memory, verdict};
 pub use proofmark_conform::{
-    alignment, cluster, cover, explain, external_trace, history, interleave, links, mapping, outcome as conform, sim,
-    steps, trace,
+    alignment, cluster, explain, external_trace, history, interleave, links, mapping, outcome as conform, sim, steps,
+    trace,
 };
 pub use proofmark_core as node;
 pub use proofmark_explore as explore;
-pub use proofmark_input::excerpt;
-pub use proofmark_registry::{corpus, itf, mutants, replay, service, store};
+pub use proofmark_registry::{corpus, mutants, replay, service, store};
 pub use proofmark_report as report;
 pub use proofmark_vocabulary as vocabulary;
 /// For messages and records in a crate that does not depend on serde: `#[serde(crate = "proofmark_harness::serde")]`.

@@ -32,7 +32,7 @@ use proofmark_conform::steps::Protocol;
 use proofmark_engine::internal::failure::{behaviour, require_ok};
 use proofmark_engine::internal::search::{self, in_turn};
 use proofmark_export::write_trace_page;
-use proofmark_registry::trace::{case_for, follow_with, open};
+use proofmark_registry::trace::{case_for, follow, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format::{self, link_option};
 use proofmark_vocabulary::{Catalogued, Profile};
@@ -156,7 +156,7 @@ fn check_trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>], opt
         let inputs = open(files).map_err(|error| error.to_string())?;
         let case = registry.find(model).and_then(|row| case_for(&inputs, row, None, &[], None));
         let case = case.map_err(|error| error.to_string())?;
-        follow_with(registry, &case, &inputs, options).map_err(|error| error.to_string())
+        follow(registry, &case, &inputs, options).map_err(|error| error.to_string())
     });
     if let Some(skipped) = &judged.skipped {
         eprintln!("note: {skipped}");

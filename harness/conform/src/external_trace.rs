@@ -17,11 +17,10 @@ mod stream;
 mod tests;
 mod tla;
 
-pub use event::{Event, Header, Placed, VERSION, header, header_of, in_words, ordered, read_events};
-pub use follow::{TraceOptions, follow, follow_inputs, follow_with};
+pub use event::{Event, Header, VERSION, header, header_of, in_words};
+pub use follow::{TraceOptions, follow};
 pub use general::GeneralFormat;
 pub use line::{Format, Line, json_object, parse_line};
-pub use order::in_causal_order;
 pub use proofmark_input::Input;
 pub use proofmark_input::excerpt::{FileError, Wrong};
 pub use proofmark_input::names::is_misspelling;
@@ -102,11 +101,6 @@ impl TraceResult {
 }
 
 impl Place {
-    /// Returns the place as text: the name of the file and the number of the line.
-    pub fn of(&self, sources: &[Source<'_>]) -> String {
-        format!("{}:{}", sources[self.file].name, self.line)
-    }
-
     /// Returns the place as text: the name of the input and the number of the line.
     pub fn in_inputs(&self, inputs: &[Input<'_>]) -> String {
         format!("{}:{}", inputs[self.file].name(), self.line)
@@ -115,32 +109,21 @@ impl Place {
 
 /// Checks traces that have a format of their own.
 pub trait Traces: Send + Sync {
-    /// Returns whether this is the text of such a trace.
+    /// Returns whether this is the text of such a trace, when the user has not named its model.
     fn recognises(&self, text: &str) -> bool;
 
-    /// Decides whether a trace is a behaviour of the model. Its events may be spread over several files.
-    ///
-    /// # Errors
-    /// If a file is no trace of a known format, or a line is damaged.
-    fn judge(&self, sources: &[Source<'_>]) -> Result<TraceResult, FileError>;
-
-    /// Returns whether the inputs are such a trace. The default passes the text of the first one to
-    /// [`recognises`](Self::recognises), so it is limited to 64 MiB.
+    /// Returns whether the inputs are such a trace, when the user has named this model.
     ///
     /// # Errors
     /// If an input cannot be read.
-    fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError> {
-        Ok(self.recognises(&inputs.first().map(Input::read).transpose()?.unwrap_or_default()))
-    }
+    fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError>;
 
-    /// Checks a trace of any size. The default passes the texts to [`judge`](Self::judge), so it is limited to 64 MiB
-    /// for each input. Override it with a [`Stream`].
+    /// Decides whether a trace is a behaviour of the model. Its events may be spread over several inputs. A [`Stream`]
+    /// reads inputs of any size.
     ///
     /// # Errors
     /// If an input cannot be read or is no trace of a known format, or a line is damaged.
-    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
-        Source::with_texts(inputs, |sources| self.judge(sources))?
-    }
+    fn judge(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError>;
 }
 
 impl<'a> Source<'a> {

@@ -12,7 +12,6 @@ mod seeds;
 mod shrink;
 mod tally;
 
-#[doc(hidden)]
 pub use guide::steps_to_kill;
 pub(crate) use guide::{Features, feature, variants};
 pub use proofmark_vocabulary::Link;

@@ -5,7 +5,7 @@ use proofmark_check::state_space::{Breadth, Edge, StateId, Step, Walk};
 use std::collections::{HashMap, HashSet};
 
 /// Result of comparing two variants of a model.
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// The common initial state, and the first variant's edges to the state in which they differ, each with its source.
     /// `None` if no explored state differs.
     pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
@@ -23,7 +23,7 @@ pub struct Comparison {
 
 /// Searches breadth first for a state that both variants reach and in which their steps differ. Starts from their
 /// common initial states, and returns `None` if there are none.
-pub fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Comparison> {
+pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Comparison> {
     // The state of the other variant that is the same as each.
     let mut counterparts = HashMap::new();
     pair(&mut counterparts, (&***here, here.initial()), (there, there.initial()));

@@ -3,7 +3,7 @@
 use super::loaded::LoadedModel;
 use super::view::{
     AskedPath, AskedStep, CaseView, CounterexampleView, DisabledView, InitialMessagesView, ModelsView, PathView,
-    PicturedState, RunView, StateName, fingerprint_in, name_of,
+    RunView, StateName, StateView, fingerprint_in, name_of,
 };
 use proofmark_check::panics;
 use proofmark_check::state_space::{Breadth, StateId, Walk};
@@ -19,7 +19,7 @@ struct Recorded {
     models: ModelsView,
     case: CaseView,
     initial_messages: InitialMessagesView,
-    states: BTreeMap<StateName, PicturedState>,
+    states: BTreeMap<StateName, StateView>,
     /// Stateright's `as_svg` of the path up to each position.
     drawings: BTreeMap<usize, String>,
     disabled: BTreeMap<StateName, DisabledView>,
@@ -53,7 +53,7 @@ pub(crate) fn file_name(id: &str, ending: &str) -> String {
 }
 
 /// Content of an exported page.
-pub enum PageContent {
+pub(crate) enum PageContent {
     /// The states near the initial ones.
     Start,
     /// A path and its neighbouring states.
@@ -69,16 +69,8 @@ pub enum PageContent {
     Counterexample(Box<CounterexampleView>),
 }
 
-/// Returns the page that shows that.
-///
-/// # Errors
-/// If it cannot be written as JSON.
-pub fn page(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Result<String, String> {
-    page_with_file(models, open, shown, None)
-}
-
-/// Returns a page like [`page`], which also holds the file of its failure.
-pub(crate) fn page_with_file(
+/// Returns the page with this content, which may also hold the file of its failure.
+pub(crate) fn page(
     models: ModelsView,
     open: &LoadedModel,
     shown: PageContent,
@@ -97,14 +89,12 @@ pub(crate) fn page_with_file(
 ///
 /// # Errors
 /// If it cannot be written as JSON.
-#[doc(hidden)]
 pub fn failed_run_page(run: &RunView, id: &str, saved: &Saved) -> Result<String, String> {
     let file = serde_json::json!(FailureFile::new(id, saved));
-    proofmark_export::run_page_with_file(run, id, Some(file)).map_err(|error| format!("cannot write the page: {error}"))
+    proofmark_export::run_page(run, id, Some(file)).map_err(|error| format!("cannot write the page: {error}"))
 }
 
 /// Returns the steps of a file that this program cannot check. `name` is that of the file.
-#[doc(hidden)]
 pub fn unchecked_run(name: &str, unchecked: &Unchecked) -> RunView {
     let model = &unchecked.saved.model;
     RunView { verdict: "unchecked", ..RunView::new(model, model, name.to_owned(), None, unchecked.run()) }
@@ -133,7 +123,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     let disabled = disabled.collect();
     let names: Vec<_> = kept.into_iter().map(|id| name_of(walk.fingerprint(id))).collect();
     drop(walk);
-    let states = names.into_iter().filter_map(|name| Some((name.clone(), open.pictured_state(&name).ok()?))).collect();
+    let states = names.into_iter().filter_map(|name| Some((name.clone(), open.state(&name).ok()?))).collect();
     // The page has no server, and can open nothing else.
     let models = models.only(&open.view.model);
     let initial_messages = open.initial_messages();

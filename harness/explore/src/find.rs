@@ -6,42 +6,30 @@
 mod matcher;
 mod walks;
 
-use super::view::Goal;
-use super::view::stepping::SearchDetailsView;
+use super::loaded::path_view;
+use super::view::{FoundView, Goal};
 use super::{Budget, RequestError, WalkGuard};
 use matcher::Matcher;
 use proofmark_check::state_space::{Breadth, Edge, StateId, Walk};
+use std::time::Instant;
 use walks::Walker;
-
-/// Result of a search.
-pub struct SearchResult {
-    /// The state in which the path begins, and its edges, each with the state that it leaves.
-    pub path: Option<(StateId, Vec<(StateId, Edge)>)>,
-    /// Number of explored states.
-    pub looked_at: usize,
-    /// Whether all reachable states were explored.
-    pub exhaustive: bool,
-    /// Number of failed evaluations of the predicate.
-    pub failed: usize,
-    /// Error of the first failed evaluation.
-    pub why: Option<String>,
-}
 
 /// The shortest path from a state to a goal.
 ///
 /// # Errors
 /// If the goal does not fit the model.
-pub fn find(
+pub(crate) fn shortest_path(
     walk: &mut WalkGuard<'_>,
     from: StateId,
     goal: &Goal,
     budget: &Budget,
-) -> Result<SearchResult, RequestError> {
+) -> Result<FoundView, RequestError> {
+    let begun = Instant::now();
     let mut search = Search::new(&mut ***walk, from, goal)?;
     while search.expand(walk, budget) {}
     match search.error() {
         Some(why) => Err(RequestError::wrong(why)),
-        None => Ok(search.result()),
+        None => Ok(search.result(&mut ***walk, budget, begun)),
     }
 }
 
@@ -177,25 +165,21 @@ impl Search {
         self.matcher.constant_error()
     }
 
-    pub(crate) fn result(&self) -> SearchResult {
-        SearchResult {
-            path: self.path.clone().map(|path| (self.from, path)),
+    /// Returns the result so far, for a request that began at this time.
+    pub(crate) fn result(&mut self, walk: &mut dyn Walk, budget: &Budget, begun: Instant) -> FoundView {
+        FoundView {
+            remarks: self.matcher.remarks(walk, self.path.is_some(), budget),
+            resumable: !self.is_final() && budget.has_room(walk),
+            path: self.path.as_ref().map(|steps| path_view(walk, self.from, steps)),
+            path_from_walks: None,
+            shortest: self.has_shortest_path(),
+            min_steps: self.min_steps(),
             looked_at: self.breadth.len(),
+            walks: self.walker.walks,
             exhaustive: self.is_exhausted(),
             failed: self.matcher.failures,
             why: self.matcher.first_error.clone(),
-        }
-    }
-
-    /// Returns the limits of the result, and remarks on the predicate.
-    pub(crate) fn details(&mut self, walk: &mut dyn Walk, budget: &Budget) -> SearchDetailsView {
-        SearchDetailsView {
-            path_from_walks: None,
-            remarks: self.matcher.remarks(walk, self.path.is_some(), budget),
-            shortest: self.has_shortest_path(),
-            min_steps: self.min_steps(),
-            walks: self.walker.walks,
-            resumable: !self.is_final() && budget.has_room(walk),
+            seconds: begun.elapsed().as_secs_f64(),
         }
     }
 }

@@ -9,7 +9,7 @@ use proofmark_check::state_space::{Breadth, StateId, Walk};
 use std::collections::{BTreeMap, HashMap};
 
 /// Returns up to `nodes` states: those within `layers` steps of `around`, and its known predecessors.
-pub fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: usize) -> NeighbourhoodView {
+pub(crate) fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: usize) -> NeighbourhoodView {
     let mut shown: Vec<(StateId, i64, String)> = vec![(around, 0, String::new())];
     let mut place: HashMap<StateId, usize> = HashMap::from([(around, 0)]);
     let mut left_out = std::collections::HashSet::new();
@@ -62,7 +62,7 @@ pub fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: u
 }
 
 /// A criterion for grouping states.
-pub enum Abstraction {
+pub(crate) enum Abstraction {
     /// The distance from an initial state.
     Depth,
     /// The value of a CEL expression.
@@ -74,7 +74,7 @@ impl Abstraction {
     ///
     /// # Errors
     /// If the text has none of these forms, or the expression is invalid.
-    pub fn read(text: &str) -> Result<Self, RequestError> {
+    pub(crate) fn read(text: &str) -> Result<Self, RequestError> {
         if text == "depth" {
             return Ok(Self::Depth);
         }
@@ -105,7 +105,7 @@ fn all(walk: &mut WalkGuard<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool)
 }
 
 /// The whole graph, states that are alike taken together.
-pub fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budget) -> ClustersView {
+pub(crate) fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budget) -> ClustersView {
     let (mut states, mut exhaustive) = all(walk, budget);
     let mut members: BTreeMap<(Option<i64>, String), Vec<usize>> = BTreeMap::new();
     for (at, &(id, depth)) in states.iter().enumerate() {
@@ -174,7 +174,7 @@ fn is_deadlock(walk: &dyn Walk, id: StateId) -> bool {
 }
 
 /// Lays out states as points. Those of one depth are in the order of discovery, so that few edges cross.
-pub fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
+pub(crate) fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
     let (states, exhaustive) = all(walk, budget);
     let mut points = PointsView { exhaustive, ..PointsView::default() };
     let mut widths: Vec<u32> = Vec::new();

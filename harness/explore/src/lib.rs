@@ -12,15 +12,15 @@
 //! The feature `light-server` enables the same, but builds faster: it omits the schemas, and CEL's functions for times
 //! and regular expressions.
 
-pub mod compare;
+mod compare;
 pub mod export;
 #[cfg(feature = "light-server")]
-pub mod find;
+mod find;
 #[cfg(feature = "light-server")]
-pub mod graph;
+mod graph;
 #[cfg(feature = "light-server")]
-pub mod live;
-pub mod loaded;
+mod live;
+mod loaded;
 #[cfg(feature = "light-server")]
 pub mod predicate;
 #[cfg(feature = "light-server")]

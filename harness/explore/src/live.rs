@@ -78,17 +78,14 @@ impl LiveCheck {
 
     /// Ends the check with a judgement or an error.
     pub fn end(&self, case: &Case, judged: Result<&Judgement, String>) {
-        self.end_with(case, judged.map(|judgement| (judgement, None)));
-    }
-
-    /// Ends like [`Self::end`], and appends a remark to the words of the verdict.
-    pub(super) fn end_with(&self, case: &Case, judged: Result<(&Judgement, Option<String>), String>) {
         let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
         *command = Command::Idle;
         self.status.send_modify(|status| match judged {
-            Ok((judgement, remark)) => {
+            Ok(judgement) => {
                 show(status, case, judgement);
-                status.words = Some([words(judgement)].into_iter().chain(remark).collect::<Vec<_>>().join("; "));
+                let comparison = &judgement.comparison;
+                let warning = if comparison.has_warning() { format!("; {comparison}") } else { String::new() };
+                status.words = Some(words(judgement) + &warning);
             }
             Err(why) => (status.state, status.error) = ("failed", Some(why)),
         });

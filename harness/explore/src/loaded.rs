@@ -12,8 +12,8 @@ pub(crate) use progress::Past;
 #[cfg(feature = "light-server")]
 use super::live::LiveCheck;
 use super::view::{
-    AskedExport, AskedPath, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, PictureView,
-    PicturedState, StateView, StepView, TruthView, name_of,
+    AskedExport, AskedPath, CaseView, ChangedView, DisabledView, InitialMessagesView, PathView, StateView, StepView,
+    TruthView, name_of,
 };
 use super::{RequestError, WalkGuard, known};
 use proofmark_check as check;
@@ -65,26 +65,21 @@ impl LoadedModel {
         let mut walk = self.walk();
         let id = known(&**walk, name)?;
         let steps: Vec<_> = walk.steps(id).into_iter().map(|step| step_view(&**walk, step)).collect();
+        let value = walk.value(id);
+        let fields = match &value {
+            Value::Text(text) => Some(check::state_text::with_names(text)),
+            _ => None,
+        };
         Ok(StateView {
             id: name_of(walk.fingerprint(id)),
-            value: walk.value(id),
+            value,
             truths: walk.truths(id).into_iter().map(TruthView::from).collect(),
             initial: walk.initial().contains(&id),
             deadlock: steps.is_empty() && !walk.may_end(id),
             steps,
+            picture: walk.picture(id),
+            fields,
         })
-    }
-
-    /// Returns a state with the data for its picture.
-    pub(crate) fn pictured_state(&self, name: &str) -> Result<PicturedState, RequestError> {
-        let state = self.state(name)?;
-        let fields = match &state.value {
-            Value::Text(text) => Some(check::state_text::with_names(text)),
-            _ => None,
-        };
-        let walk = self.walk();
-        let picture = walk.picture(known(&**walk, name)?);
-        Ok(PicturedState { state, picture: PictureView { picture, fields } })
     }
 
     /// Returns Stateright's `as_svg` of a path. Fails unless the model allows all of it.

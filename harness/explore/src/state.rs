@@ -177,7 +177,7 @@ impl ExplorerState {
     pub fn page(&self, request: &AskedCase, counterexample: Option<&str>) -> Result<String, RequestError> {
         let Some(id) = counterexample else {
             let open = self.open(request)?;
-            return export::page(self.models(), &open, PageContent::Start).map_err(RequestError::Broken);
+            return export::page(self.models(), &open, PageContent::Start, None).map_err(RequestError::Broken);
         };
 
         let (saved, case) = self.saved(id)?;
@@ -190,7 +190,7 @@ impl ExplorerState {
         let shown = self.show(saved, &case)?;
         let open = self.case(&shown.case.case)?;
         let shown = PageContent::Counterexample(Box::new(shown));
-        export::page_with_file(self.models(), &open, shown, Some(file)).map_err(RequestError::Broken)
+        export::page(self.models(), &open, shown, Some(file)).map_err(RequestError::Broken)
     }
 
     /// A path of an open case as the text of a file: `html`, or `itf` or `json`, which `replay` reads.
@@ -209,7 +209,7 @@ impl ExplorerState {
             file = Some(FailureFile::new(&open.view.model, &open.saved(request, path.clone())?));
         }
         let shown = PageContent::Path { path, back_to: request.back_to, property: request.property.clone() };
-        export::page_with_file(self.models(), open, shown, file).map_err(RequestError::Broken)
+        export::page(self.models(), open, shown, file).map_err(RequestError::Broken)
     }
 
     /// Compares a loaded model with another variant of it.

@@ -1,6 +1,6 @@
 //! Tests the explorer's responses as the JSON that the server sends.
 
-use super::view::{AskedCase, AskedExport, AskedFind, AskedPath, AskedStep, Goal, StartView};
+use super::view::{AskedCase, AskedExport, AskedPath, AskedStep, Goal, StartView};
 use super::{Budget, ExplorerState};
 use proofmark_check::internal::StaterightPath;
 use proofmark_registry::Registry;
@@ -140,8 +140,7 @@ fn large_integers_are_exact() {
 
     let budget = Budget::new(100, Duration::from_mins(1), Arc::default());
     let find = |text: String| {
-        let asked = AskedFind { from: first.clone(), goal: Goal::Predicate { text }, states: None };
-        open.find(&asked, &budget).unwrap().path.map(|path| path.steps.len())
+        open.shortest_path(&first, &Goal::Predicate { text }, &budget).unwrap().path.map(|path| path.steps.len())
     };
     assert_eq!(find(format!("now == {}", START + 2)), Some(2));
     assert_eq!(find(format!("now == {}", START - 1)), None, "another number, though the same `double`");
@@ -189,7 +188,7 @@ fn a_plain_model_has_fields_and_staterights_drawing() {
     let directory = tempfile::tempdir().unwrap();
     let explorer = explorer(&asked, directory.path());
     let open = explorer.open(&asked).unwrap();
-    assert_eq!(open.pictured_state(&open.view.initial[0]).unwrap().picture.fields, Some(Value::Integer(7)));
+    assert_eq!(open.state(&open.view.initial[0]).unwrap().fields, Some(Value::Integer(7)));
 
     let mut path = AskedPath { start: None, steps: vec![AskedStep { action: "8".into(), to: None }] };
     assert_eq!(open.drawing(&path).unwrap().unwrap(), "<svg>[7, 8]</svg>");

@@ -32,24 +32,15 @@ pub fn trace_page(found: &Conformance, file: &str, aligned: AlignedRun) -> serde
     let at = found.divergence.as_ref().map_or(file, |divergence| &divergence.at);
     let title = if is_whole { at.to_owned() } else { format!("{at}, last {shown} events") };
     let run = RunView::new(&found.system, &found.system, title, None, aligned);
-    run_page(&run, file)
+    run_page(&run, file, None)
 }
 
-/// Returns a page that shows a run beside its model. `name` follows the system in its title.
+/// Returns a page that shows a run beside its model. `name` follows the system in its title. `file` is that of the
+/// run's failure, if the page offers it.
 ///
 /// # Errors
 /// If the run cannot be written as JSON.
-#[doc(hidden)]
-pub fn run_page(run: &RunView, name: &str) -> serde_json::Result<String> {
-    run_page_with_file(run, name, None)
-}
-
-/// Returns a page like [`run_page`], which may also hold the file of the run's failure.
-///
-/// # Errors
-/// If the run cannot be written as JSON.
-#[doc(hidden)]
-pub fn run_page_with_file(run: &RunView, name: &str, file: Option<serde_json::Value>) -> serde_json::Result<String> {
+pub fn run_page(run: &RunView, name: &str, file: Option<serde_json::Value>) -> serde_json::Result<String> {
     #[derive(Serialize)]
     struct Recorded<'a> {
         run: &'a RunView,

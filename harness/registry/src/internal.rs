@@ -15,7 +15,7 @@ use proofmark_conform::external_trace::{FileError, Input, TraceOptions, TraceRes
 /// Follows a trace without trying larger constants after a divergence, which would slow down its shrinking.
 ///
 /// # Errors
-/// The same as [`follow_with`](crate::trace::follow_with).
+/// The same as [`follow`](crate::trace::follow).
 pub fn follow_within_bound(
     registry: &Registry,
     case: &Case,

@@ -172,45 +172,16 @@ fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
     verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
-/// Judges a mutant of a system's code by simulated runs and model-driven tests. Returns `None` if the user stopped
-/// them.
+/// Judges a mutant of a system's code by those of these links that use simulated runs or model-driven tests. Returns
+/// `None` if the user stopped them.
 ///
 /// Links that check simulated runs are repeated with different seeds. The number of seeds up to the first kill measures
-/// their strength. The verdict is that of the first repetition.
+/// their strength. The verdict is that of the first repetition. Without `shrink`, which takes longer than finding the
+/// counterexamples, their length is not known.
 ///
 /// # Errors
 /// If the mutant is unknown.
 pub fn judge_by_links(
-    system: &SystemEntry,
-    mutant: &MutantEntry,
-    repetitions: u64,
-    watch: &dyn Watch,
-) -> Result<Option<Vec<MutantResult>>, InputError> {
-    judge_by_links_with(system, mutant, repetitions, true, watch)
-}
-
-/// Judges a mutant as [`judge_by_links`] does. Without `shrink`, which takes longer than finding the counterexamples,
-/// their length is not known.
-///
-/// # Errors
-/// If the mutant is unknown.
-pub fn judge_by_links_with(
-    system: &SystemEntry,
-    mutant: &MutantEntry,
-    repetitions: u64,
-    shrink: bool,
-    watch: &dyn Watch,
-) -> Result<Option<Vec<MutantResult>>, InputError> {
-    judge_by_some_links(&system.links.offered(), system, mutant, repetitions, shrink, watch)
-}
-
-/// Judges a mutant as [`judge_by_links_with`] does, by those of these links that use simulated runs or model-driven
-/// tests.
-///
-/// # Errors
-/// If the mutant is unknown.
-#[doc(hidden)]
-pub fn judge_by_some_links(
     links: &[Link],
     system: &SystemEntry,
     mutant: &MutantEntry,
@@ -286,14 +257,14 @@ pub fn judge_by_cases(
     let (mut stressed, explored): (Vec<_>, Vec<_>) = cases.into_iter().partition(is_stress);
     stressed.retain(|_| stress);
     let started = Instant::now();
-    let cases = runner.run(system.name, &explored, Some(mutant.name), watch)?;
+    let cases = runner.run(system.name, &explored, Some(mutant.name), watch)?.results;
     let kill = cases.iter().find(|case| case.verdict == ConformVerdict::Diverged);
     let interleavings = kill.map(|case| case.interleavings).filter(|known| *known > 0);
     let place = kill.map_or_else(|| "all cases".to_owned(), |case| format!("the case {}", case.case));
     let found = Conformance::of_cases(system.name, Some(mutant.name), cases, started.elapsed().as_secs_f64());
     let result = MutantResult { interleavings, events: None, ..of_link(mutant, &found, place) };
     let started = Instant::now();
-    let stressed = runner.run(system.name, &stressed, Some(mutant.name), watch)?;
+    let stressed = runner.run(system.name, &stressed, Some(mutant.name), watch)?.results;
     // One that never ends is noticed by whoever waits for it.
     let noticed = stressed.iter().find(|case| case.evidence.is_some());
     let stress = (!stressed.is_empty()).then(|| StressResult {
@@ -304,31 +275,6 @@ pub fn judge_by_cases(
     Ok((!watch.interrupted()).then_some(MutantResult { stress, ..result }))
 }
 
-/// Judges a wrong guard of a system's model by the system's links.
-///
-/// A tightened model allows less than the code does, and trace validation must notice. A loosened one allows more: the
-/// model's own properties must notice (`noticed` says that one does), or else model-driven testing, which finds what
-/// the code never does.
-///
-/// # Errors
-/// If the system cannot be built.
-pub fn judge_guard(
-    system: &SystemEntry,
-    guard: (usize, &'static str),
-    wrong: GuardMutation,
-    noticed: bool,
-    watch: &dyn Watch,
-) -> Result<Option<Vec<MutantResult>>, InputError> {
-    judge_guard_by(
-        &[Link::Refinement, Link::TraceValidation, Link::ModelDrivenTests],
-        system,
-        guard,
-        wrong,
-        noticed,
-        watch,
-    )
-}
-
 /// Returns the link that detects such guards.
 pub fn detecting_link(wrong: GuardMutation) -> Link {
     match wrong {
@@ -337,12 +283,16 @@ pub fn detecting_link(wrong: GuardMutation) -> Link {
     }
 }
 
-/// Judges a wrong guard as [`judge_guard`] does, by some of these links: refinement, trace validation and model-driven
+/// Judges a wrong guard of a system's model by some of these links: refinement, trace validation and model-driven
 /// testing.
+///
+/// A tightened model allows less than the code does, and trace validation must notice. A loosened one allows more: the
+/// model's own properties must notice (`noticed` says that one does), or else model-driven testing, which finds what
+/// the code never does.
 ///
 /// # Errors
 /// If the system cannot be built.
-pub fn judge_guard_by(
+pub fn judge_guard(
     links: &[Link],
     system: &SystemEntry,
     guard: (usize, &'static str),

@@ -122,18 +122,13 @@ impl Registry {
         self
     }
 
-    /// Returns the check of a trace of that model, if the trace has a format of its own.
-    pub fn traces_of(&self, model: &str, text: &str) -> Option<&dyn Traces> {
-        self.trace_formats(model).find(|traces| traces.recognises(text))
-    }
-
     /// Returns the checks of the formats that only this model has.
     pub(crate) fn trace_formats(&self, model: &str) -> impl Iterator<Item = &dyn Traces> {
         self.traces.iter().filter(move |(name, _)| *name == model).map(|(_, traces)| &**traces)
     }
 
     /// Returns the model whose traces have the format of a text, if only one model has that format.
-    pub fn format_of(&self, text: &str) -> Option<&'static str> {
+    pub(crate) fn format_of(&self, text: &str) -> Option<&'static str> {
         let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
         if header(text).is_some() || serde_json::from_str::<Event>(first).is_ok() {
             return None;

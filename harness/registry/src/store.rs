@@ -57,14 +57,6 @@ impl Store {
     }
 }
 
-/// Writes the counterexamples of a judgement as ITF into `directory`.
-///
-/// # Errors
-/// The first file that could not be written.
-pub fn write_itfs(directory: &Path, judgement: &Judgement) -> Result<(), WriteError> {
-    counterexamples(judgement).try_for_each(|(id, saved)| write_itf(directory, &id, &saved))
-}
-
 /// Writes one counterexample as ITF into `directory`.
 ///
 /// # Errors

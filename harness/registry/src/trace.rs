@@ -3,10 +3,9 @@
 mod bound;
 
 use crate::{Case, InputError, ModelEntry, Registry, SystemEntry};
-use proofmark_conform::external_trace::{self, FileError, Input, Source, TraceOptions, TraceResult, VERSION};
+use proofmark_conform::external_trace::{self, FileError, Input, TraceOptions, TraceResult, VERSION};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_conform::trace::{Header, header, in_header};
-use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use std::path::Path;
 
@@ -41,47 +40,6 @@ pub fn case_for(
     row.case(bound, &[&constants, set].concat(), mutant)
 }
 
-/// The files of a trace, in memory. Each may have up to 64 MiB; [`open`] has no such limit.
-pub struct Files {
-    names: Vec<String>,
-    texts: Vec<String>,
-}
-
-impl Files {
-    /// Reads files.
-    ///
-    /// # Errors
-    /// If one cannot be read.
-    pub fn read(files: &[impl AsRef<Path>]) -> Result<Self, FileError> {
-        let texts = files.iter().map(|file| input::read(file.as_ref())).collect::<Result<_, _>>()?;
-        Ok(Self { names: files.iter().map(|file| file.as_ref().display().to_string()).collect(), texts })
-    }
-
-    /// Returns the names of the files as a list in words.
-    pub fn names(&self) -> String {
-        self.names.join(", ")
-    }
-
-    /// Returns the files with their names.
-    pub fn sources(&self) -> Vec<Source<'_>> {
-        self.names.iter().zip(&self.texts).map(|(name, text)| Source { name, text }).collect()
-    }
-
-    /// Returns a model with the constants that the first line of the trace has for it. `set` overrides them.
-    ///
-    /// # Errors
-    /// If the model does not have these constants, or no such bound or mutant.
-    pub fn case(
-        &self,
-        row: &ModelEntry,
-        bound: Option<&str>,
-        set: &[(String, String)],
-        mutant: Option<&str>,
-    ) -> Result<Case, InputError> {
-        case_for(&Source::inputs(&self.sources()), row, bound, set, mutant)
-    }
-}
-
 /// Returns the system that a trace says it is of.
 ///
 /// # Errors
@@ -92,39 +50,12 @@ pub fn system_of<'a>(registry: &'a Registry, text: &str) -> Result<&'a SystemEnt
     registry.find_system(&header.system).map_err(|error| in_header(text, "system", &error.to_string()))
 }
 
-/// Decides whether the trace of any program is a behaviour of a model, within so many states. It is *incomplete* if
-/// it needs larger constants.
-///
-/// # Errors
-/// If a file is no such trace, or names what the model does not have.
-pub fn follow(
-    registry: &Registry,
-    case: &Case,
-    sources: &[Source<'_>],
-    states: usize,
-) -> Result<TraceResult, FileError> {
-    follow_inputs(registry, case, &Source::inputs(sources), states)
-}
-
-/// Decides like [`follow`], for inputs of any size.
-///
-/// # Errors
-/// If an input is no such trace, or names what the model does not have.
-pub fn follow_inputs(
-    registry: &Registry,
-    case: &Case,
-    inputs: &[Input<'_>],
-    states: usize,
-) -> Result<TraceResult, FileError> {
-    follow_with(registry, case, inputs, &TraceOptions::new(states))
-}
-
-/// Decides like [`follow_inputs`], with other options.
+/// Decides whether the trace of any program is a behaviour of a model. It is *incomplete* if it needs larger constants.
 ///
 /// # Errors
 /// If an input is no such trace, or names what the model does not have; or if assumed steps are forbidden, and the trace
 /// has a registered format, whose check decides by itself which steps an event stands for.
-pub fn follow_with(
+pub fn follow(
     registry: &Registry,
     case: &Case,
     inputs: &[Input<'_>],
@@ -133,7 +64,7 @@ pub fn follow_with(
     follow_and_excuse(registry, case, inputs, options, true)
 }
 
-/// Decides like [`follow_with`]. Unless `excuses_bound`, a trace that needs larger constants diverges.
+/// Decides like [`follow`]. Unless `excuses_bound`, a trace that needs larger constants diverges.
 pub(crate) fn follow_and_excuse(
     registry: &Registry,
     case: &Case,
@@ -152,10 +83,10 @@ pub(crate) fn follow_and_excuse(
                 case.model
             )));
         }
-        return traces.judge_inputs(inputs);
+        return traces.judge(inputs);
     }
 
-    let mut result = external_trace::follow_with(case.model, &case.subject.model(), inputs, options)?;
+    let mut result = external_trace::follow(case.model, &case.subject.model(), inputs, options)?;
     if excuses_bound
         && result.found.verdict == ConformVerdict::Diverged
         && let Ok(entry) = registry.find(case.model)

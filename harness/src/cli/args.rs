@@ -142,7 +142,7 @@ pub(super) struct Conform {
     #[arg(long, value_name = "LINK", value_parser = link::parser(), value_delimiter = ',', ignore_case = true)]
     pub(super) link: Vec<Link>,
     /// Number of simulated runs for trace validation and client histories (default: 200)
-    #[arg(long, visible_aliases = ["runs", "walks"], value_name = "N", conflicts_with = "seed")]
+    #[arg(long, value_name = "N", conflicts_with = "seed")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
     pub(super) seeds: Option<u64>,
     /// Use coverage-guided simulation, in the systems that support it
@@ -475,23 +475,6 @@ Exit codes:
 #[cfg(test)]
 mod tests {
     use super::{Cli, Command, Link, Parser};
-
-    #[test]
-    fn seeds_runs_and_walks_are_one_option() {
-        let mut commands = vec!["conform --all", "check --all --simulate"];
-        if cfg!(all(feature = "faults", unix)) {
-            commands.push("faults test.toml");
-        }
-        for command in commands {
-            let parse = |option: &str| {
-                let line = format!("proofmark {command} {option}");
-                format!("{:?}", Cli::try_parse_from(line.split_whitespace()).unwrap())
-            };
-            assert_ne!(parse("--seeds 7"), parse(""));
-            assert_eq!(parse("--runs 7"), parse("--seeds 7"));
-            assert_eq!(parse("--walks 7"), parse("--seeds 7"));
-        }
-    }
 
     #[test]
     fn links_have_names_and_codes_in_any_case() {

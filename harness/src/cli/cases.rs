@@ -85,7 +85,7 @@ pub(super) fn run(session: &Session<'_>, planned: &Planned<'_>) -> Result<Option
     let started = Instant::now();
     let watcher = session.watcher(system.name.to_owned());
     let CaseResults { results, called, .. } =
-        runner()?.run_all(system.name, &cases, mutant, &watcher).map_err(Failure::Internal)?;
+        runner()?.run(system.name, &cases, mutant, &watcher).map_err(Failure::Internal)?;
     drop(watcher);
     let mut found = Conformance::of_cases(system.name, mutant, results, started.elapsed().as_secs_f64());
     if mutant.is_none() && planned.depth != Depth::Quick {

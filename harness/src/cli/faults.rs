@@ -5,13 +5,14 @@ use super::session::Session;
 use super::trace::MOST_STATES;
 use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
+use proofmark_conform::external_trace::TraceOptions;
 use proofmark_conform::history::{CheckResult, Limits, Validity};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_faults::internal::{self, Campaign, Event, Executor, Jobs};
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch, quote};
 use proofmark_input::units::parse_positive_duration;
 use proofmark_registry::Registry;
-use proofmark_registry::trace::{case_for, follow_inputs, open};
+use proofmark_registry::trace::{self, case_for, open};
 use proofmark_report::histories::{CheckedHistory, HistoryReport};
 use proofmark_report::{format, write_atomically};
 use std::hash::{BuildHasher, RandomState};
@@ -32,7 +33,7 @@ pub(super) struct Faults {
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
     /// Number of runs, each with the next seed or the same --plan; they end at the first violation (default: 1)
-    #[arg(long, visible_aliases = ["seeds", "walks"], value_name = "N")]
+    #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     runs: Option<u64>,
     /// Make as many runs as fit into this time, such as 10m; they end at the first violation
@@ -302,7 +303,7 @@ fn check_traces(registry: &Registry, model: &str, files: &[PathBuf]) -> (Validit
     let follow = || {
         let inputs = open(files)?;
         let case = case_for(&inputs, registry.find(model)?, None, &[], None)?;
-        let result = follow_inputs(registry, &case, &inputs, MOST_STATES)?;
+        let result = trace::follow(registry, &case, &inputs, &TraceOptions::new(MOST_STATES))?;
         Ok::<_, Failure>((result.found.verdict, result.assumed()))
     };
     let more = format!("For the details, run `trace {model}` on the saved files trace-*.jsonl.");

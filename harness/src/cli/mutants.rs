@@ -241,7 +241,7 @@ fn plant_in_code(
     let label = format!("{} with {} planted", system.name, mutant.name);
     let watcher = session.watcher(label.clone());
     let (repetitions, shrink) = (effort.repetitions(), effort == Effort::Measure);
-    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, repetitions, shrink, &watcher));
+    let judged = panics::catch(|| mutants::judge_by_links(&links, system, mutant, repetitions, shrink, &watcher));
     drop(watcher);
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);
@@ -366,7 +366,7 @@ fn plant_in_guards(
             let noticed = own.iter().any(|mutant| mutant.name == format!("drop-{guard}"));
             let watcher = session.watcher(label.clone());
             let guard = (place, guard);
-            let judged = panics::catch(|| mutants::judge_guard_by(links, system, guard, wrong, noticed, &watcher));
+            let judged = panics::catch(|| mutants::judge_guard(links, system, guard, wrong, noticed, &watcher));
             drop(watcher);
             let Some(results) = outcome(&label, judged)? else { return Ok(code) };
             code = exit::worse(code, row_of(session, shown, width, &results)?);

@@ -11,7 +11,7 @@ use proofmark_conform::external_trace::{Input, Skipped, Source, TraceOptions, Tr
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::trace_page;
 use proofmark_registry::internal::follow_within_bound;
-use proofmark_registry::trace::{case_for, follow, follow_with, header_of, open};
+use proofmark_registry::trace::{case_for, follow, header_of, open};
 use proofmark_registry::{Case, Registry};
 use proofmark_report::write_atomically;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     let case = ending_at_once(|| case_for(&inputs, row, bound, &variant.set, mutant))?;
     let mut options = TraceOptions::new(asked.max_states as usize);
     options.assume_steps = !asked.no_assumed_steps;
-    let judged = ending_at_once(|| panics::catch(|| follow_with(registry, &case, &inputs, &options)));
+    let judged = ending_at_once(|| panics::catch(|| follow(registry, &case, &inputs, &options)));
     let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
     let followed = judged?;
     let verdict = followed.found.verdict;
@@ -156,7 +156,7 @@ fn page_of(followed: &TraceResult, inputs: &[Input<'_>]) -> Result<String, Failu
 pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: &str) -> CommandResult {
     let registry: &Registry = session.registry;
     let name = path.display().to_string();
-    let judged = panics::catch(|| follow(registry, case, &[Source { name: &name, text }], MOST_STATES));
+    let judged = panics::catch(|| follow(registry, case, &[Input::text(&name, text)], &TraceOptions::new(MOST_STATES)));
     let followed = judged.map_err(|said| Failure::Internal(format!("while following {name}: {said}")))??;
     if !session.json() && !session.global.quiet {
         for event in followed.beside.iter().flat_map(|beside| &beside.events) {

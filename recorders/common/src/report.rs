@@ -3,7 +3,7 @@
 use crate::Finding;
 use crate::finding::NO_STEP;
 use proofmark_conform::alignment::{AlignedEvent, AlignmentVerdict};
-use proofmark_conform::external_trace::{Source, TraceResult, Traces, VERSION};
+use proofmark_conform::external_trace::{Input, TraceResult, Traces, VERSION};
 use proofmark_conform::outcome::{ConformVerdict, FoundDivergence};
 use proofmark_export::write_trace_page;
 use proofmark_mapping_raft_traces::RaftTraces;
@@ -15,7 +15,7 @@ use std::path::Path;
 pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Option<String> {
     let name = file.display().to_string();
     let text = format!("{{\"trace\":{VERSION},\"model\":\"raft\"}}\n{trace}");
-    let mut followed = match (RaftTraces.judge(&[Source { name: &name, text: &text }]), finding) {
+    let mut followed = match (RaftTraces.judge(&[Input::text(&name, &text)]), finding) {
         (Ok(followed), _) => followed,
         // The run has failed before its first event.
         (Err(_), Some(Finding { evidence, explanation })) if trace.is_empty() => {

@@ -1,7 +1,7 @@
 //! The place that events are written to.
 
 use crate::report::report;
-use proofmark_conform::external_trace::{FileError, Source, Traces};
+use proofmark_conform::external_trace::{FileError, Input, Traces};
 use proofmark_conform::outcome::Conformance;
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde::Serialize;
@@ -175,7 +175,7 @@ fn with_path(error: &io::Error, path: &Path) -> io::Error {
 /// # Errors
 /// If a line cannot be read.
 pub fn check(text: &str) -> Result<Conformance, FileError> {
-    RaftTraces.judge(&[Source { name: "trace", text }]).map(|followed| followed.found)
+    RaftTraces.judge(&[Input::text("trace", text)]).map(|followed| followed.found)
 }
 
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! The trace format that any program can write.
 
-use super::{FileError, Format, GeneralFormat, Input, Line, Place, Source, Stream, in_causal_order};
-use proofmark_check::internal::compact;
+use super::{FileError, Format, GeneralFormat, Input, Line};
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Version of the format.
 pub const VERSION: u32 = 3;
@@ -49,22 +48,6 @@ impl Header {
     }
 }
 
-/// An event with its place in the files.
-pub type Placed = (Place, Event);
-
-/// Reads the events of all files, in their order there.
-///
-/// # Errors
-/// If a line cannot be read, the version is another one, or there are no events.
-pub fn read_events(sources: &[Source<'_>]) -> Result<Vec<Placed>, FileError> {
-    let mut events = Vec::new();
-    Stream::scan(GeneralFormat::default(), &Source::inputs(sources), |place, event| {
-        events.push((place, event));
-        Ok(())
-    })?;
-    Ok(events)
-}
-
 /// Returns the header of a trace, if it has one of this version before its first event.
 pub fn header(text: &str) -> Option<Header> {
     header_of(&Input::text("", text)).ok().flatten()
@@ -89,18 +72,6 @@ pub fn header_of(input: &Input<'_>) -> Result<Option<Header>, FileError> {
 
 /// The last line that can be the header. In another format no line is an event, and the search would read everything.
 const LAST_HEADER_LINE: usize = 10_000;
-
-/// Puts events in an order in which messages are sent before they are received.
-pub fn ordered(events: Vec<Placed>) -> Vec<Placed> {
-    let nodes: BTreeSet<_> = compact::collect(events.iter().map(|(_, event)| event.node.clone()));
-    let numbers: BTreeMap<_, _> = compact::collect(nodes.into_iter().zip(0..));
-    in_causal_order(
-        events,
-        |(_, event)| numbers[&event.node],
-        |(_, event)| event.sent.clone(),
-        |(_, event)| event.received.clone(),
-    )
-}
 
 /// The event as a reader of the trace knows it.
 impl std::fmt::Display for Event {

@@ -8,7 +8,7 @@
 use super::matching::Modelled;
 use super::recorded::{parse, variant_name};
 use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, variables, variables_of_first_states};
-use super::{Causality, Event, FileError, GeneralFormat, Input, Ordered, Source, Stream, TraceResult, tla};
+use super::{Causality, Event, FileError, GeneralFormat, Input, Ordered, Stream, TraceResult, tla};
 use crate::action_name::{kind_of, same_words};
 use crate::trace::Difference;
 use proofmark_check::{AnyAction, AnyModel};
@@ -37,32 +37,11 @@ impl TraceOptions {
     }
 }
 
-/// Decides whether a trace is a behaviour of a model. The search visits about `states` states for any 1,000 events.
-///
-/// # Errors
-/// If a file is no such trace, or names an action or a variable that the model does not have.
-pub fn follow(name: &str, model: &AnyModel, sources: &[Source<'_>], states: usize) -> Result<TraceResult, FileError> {
-    follow_inputs(name, model, &Source::inputs(sources), states)
-}
-
-/// Decides like [`follow`], for inputs of any size.
+/// Decides whether a trace is a behaviour of a model.
 ///
 /// # Errors
 /// If an input is no such trace, or names an action or a variable that the model does not have.
-pub fn follow_inputs(
-    name: &str,
-    model: &AnyModel,
-    inputs: &[Input<'_>],
-    states: usize,
-) -> Result<TraceResult, FileError> {
-    follow_with(name, model, inputs, &TraceOptions::new(states))
-}
-
-/// Decides like [`follow_inputs`], with other options.
-///
-/// # Errors
-/// If an input is no such trace, or names an action or a variable that the model does not have.
-pub fn follow_with(
+pub fn follow(
     name: &str,
     model: &AnyModel,
     inputs: &[Input<'_>],

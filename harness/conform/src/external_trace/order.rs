@@ -9,7 +9,8 @@ use std::hash::{BuildHasher, Hash};
 ///
 /// `node` returns the node of an event, `sent` and `received` the messages. A message that nobody sends does not hold up
 /// its receiver for ever: it comes as late as possible.
-pub fn in_causal_order<E, M: Hash + Eq>(
+#[cfg(test)]
+pub(super) fn in_causal_order<E, M: Hash + Eq>(
     events: Vec<E>,
     node: impl Fn(&E) -> usize,
     sent: impl Fn(&E) -> Vec<M>,

@@ -1,7 +1,7 @@
 //! Traces of a small model.
 
 use super::matching::Modelled;
-use super::{FileError, Source, TraceResult, follow, shrink};
+use super::{FileError, Source, TraceOptions, TraceResult, follow, shrink};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Plain, Value};
@@ -51,7 +51,7 @@ impl Model for Lock {
 }
 
 fn followed(sources: &[Source<'_>], states: usize) -> Result<TraceResult, FileError> {
-    follow("lock", &AnyModel::new(Arc::new(Plain(Lock))), sources, states)
+    follow("lock", &AnyModel::new(Arc::new(Plain(Lock))), &Source::inputs(sources), &TraceOptions::new(states))
 }
 
 fn judge(lines: &[&str], states: usize) -> (ConformVerdict, Option<String>) {

@@ -115,20 +115,6 @@ impl Runner {
         cases: &[Case],
         mutant: Option<&str>,
         watch: &dyn Watch,
-    ) -> Result<Vec<CaseResult>, String> {
-        self.run_all(system, cases, mutant, watch).map(|found| found.results)
-    }
-
-    /// Runs cases like [`Self::run`], and also returns the public functions that they called.
-    ///
-    /// # Errors
-    /// If no child can be started.
-    pub fn run_all(
-        &self,
-        system: &str,
-        cases: &[Case],
-        mutant: Option<&str>,
-        watch: &dyn Watch,
     ) -> Result<CaseResults, String> {
         let started = Instant::now();
         let done = AtomicU64::new(0);

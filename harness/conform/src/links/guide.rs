@@ -130,7 +130,6 @@ impl Hasher for Variants {
 ///
 /// # Errors
 /// If the mutant is unknown.
-#[doc(hidden)]
 pub fn steps_to_kill(
     system: &dyn Links,
     mutant: &str,

@@ -89,7 +89,6 @@ pub trait Links: Send + Sync {
     }
 
     /// Returns whether [`Self::simulate_guided`] is known to find divergences sooner than [`Self::simulate`].
-    #[doc(hidden)]
     fn gains_from_guidance(&self) -> bool {
         false
     }

@@ -8,7 +8,7 @@ use crate::links::{Link, LinkResult, Plan};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::counterexample_file::{self, Saved};
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Counterexample, Engine, Options, Outcome, Watch, check};
+use proofmark_check::{Engine, Options, Watch, check};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Constants, Model};
 use std::sync::Arc;

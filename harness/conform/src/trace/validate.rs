@@ -86,7 +86,6 @@ pub struct Difference {
 
 impl Difference {
     /// A field that the code and the model both have.
-    #[doc(hidden)]
     pub fn of_field(field: &str, code: Value, model: Value) -> Self {
         let (variable, field) = (field.to_owned(), field.to_owned());
         Self { variable, field, code: Some(code), model: Some(model), to: None }

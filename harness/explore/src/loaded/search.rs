@@ -1,24 +1,19 @@
 //! Searches in the state graph of a loaded model.
 
-use super::{LoadedModel, path_view};
-use crate::find::{Search, SearchResult, find};
+use super::LoadedModel;
+use crate::find::{Search, shortest_path};
 use crate::graph::{self, Abstraction};
-use crate::view::stepping::{SearchOptions, SearchView};
-use crate::view::{AskedFind, ClustersView, FoundView, NeighbourhoodView, PointsView};
-use crate::{Budget, RequestError, Walk, known};
+use crate::view::stepping::SearchOptions;
+use crate::view::{AskedFind, ClustersView, FoundView, Goal, NeighbourhoodView, PointsView};
+use crate::{Budget, RequestError, known};
 use std::time::Instant;
 
 impl LoadedModel {
-    /// The shortest path to a goal.
-    ///
-    /// # Errors
-    /// If the state has not been visited, or the goal does not fit the model.
-    pub fn find(&self, request: &AskedFind, budget: &Budget) -> Result<FoundView, RequestError> {
-        let begun = Instant::now();
+    /// Searches breadth first for a shortest path from a visited state to a goal.
+    pub(crate) fn shortest_path(&self, from: &str, goal: &Goal, budget: &Budget) -> Result<FoundView, RequestError> {
         let mut walk = self.walk();
-        let from = known(&**walk, &request.from)?;
-        let found = find(&mut walk, from, &request.goal, budget)?;
-        Ok(found_view(&mut **walk, found, begun))
+        let from = known(&**walk, from)?;
+        shortest_path(&mut walk, from, goal, budget)
     }
 
     /// Searches for a goal breadth first and by random walks. Keeps a search without a final answer for a later request.
@@ -27,7 +22,7 @@ impl LoadedModel {
         request: &AskedFind,
         options: SearchOptions,
         budget: &Budget,
-    ) -> Result<SearchView, RequestError> {
+    ) -> Result<FoundView, RequestError> {
         let begun = Instant::now();
         let mut walk = self.walk();
         let from = known(&**walk, &request.from)?;
@@ -38,25 +33,24 @@ impl LoadedModel {
         };
 
         search.run(&mut walk, &|| self.case.subject.walk(), budget, options.quick);
-        let mut details = search.details(&mut **walk, budget);
+        let mut found = search.result(&mut **walk, budget, begun);
 
         // A quick search may have stopped before the first state in which the predicate is defined.
         if let Some(why) = search.error()
-            && !(options.quick && details.resumable)
+            && !(options.quick && found.resumable)
         {
-            let lines: Vec<_> = std::iter::once(why).chain(details.remarks.iter().map(String::as_str)).collect();
+            let lines: Vec<_> = std::iter::once(why).chain(found.remarks.iter().map(String::as_str)).collect();
             return Err(RequestError::wrong(lines.join("\n")));
         }
 
-        let mut found = found_view(&mut **walk, search.result(), begun);
         let allows_any_path = options.any_path || options.quick;
-        if !allows_any_path && !details.shortest {
-            details.path_from_walks = found.path.take();
+        if !allows_any_path && !found.shortest {
+            found.path_from_walks = found.path.take();
         }
-        if details.resumable {
+        if found.resumable {
             *self.unfinished.lock() = Some(search);
         }
-        Ok(SearchView { details, found })
+        Ok(found)
     }
 
     /// Returns the neighbourhood of a state.
@@ -85,17 +79,6 @@ impl LoadedModel {
     /// States as points.
     pub fn points(&self, budget: &Budget) -> PointsView {
         graph::points(&mut self.walk(), budget)
-    }
-}
-
-fn found_view(walk: &mut dyn Walk, found: SearchResult, begun: Instant) -> FoundView {
-    FoundView {
-        path: found.path.map(|(start, way)| path_view(walk, start, &way)),
-        looked_at: found.looked_at,
-        exhaustive: found.exhaustive,
-        failed: found.failed,
-        why: found.why,
-        seconds: begun.elapsed().as_secs_f64(),
     }
 }
 

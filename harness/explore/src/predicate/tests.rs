@@ -1,7 +1,7 @@
 //! Predicates over a model whose states have a field of each kind.
 
 use super::*;
-use crate::{Space, WalkGuard, find::find, view::Goal};
+use crate::{Space, WalkGuard, find::shortest_path, view::Goal};
 use proofmark_vocabulary::{Describe, Model, Property};
 use std::time::Duration;
 
@@ -143,7 +143,7 @@ fn a_field_that_some_states_have_can_be_sought() {
     let walk = parking_lot::Mutex::new(Box::new(Space::of(Arc::new(Counter))) as Box<dyn Walk>);
     let budget = crate::Budget::new(100, Duration::from_mins(1), Arc::default());
     let mut walk: WalkGuard<'_> = walk.lock();
-    let found = find(&mut walk, 0, &Goal::Predicate { text: "last".into() }, &budget).unwrap();
-    assert_eq!(found.path.map(|(_, way)| way.len()), Some(3));
+    let found = shortest_path(&mut walk, 0, &Goal::Predicate { text: "last".into() }, &budget).unwrap();
+    assert_eq!(found.path.map(|path| path.steps.len()), Some(3));
     assert_eq!(found.failed, 3);
 }

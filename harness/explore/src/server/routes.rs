@@ -10,13 +10,11 @@ use super::{ServerState, refuse};
 use crate::export::FailureFile;
 use crate::loaded::LoadedModel;
 use crate::state;
-use crate::view::stepping::{
-    DrawingView, RuledOutView, SearchDetailsView, SearchOptions, StartPageView, StoriesView, StoryView,
-};
+use crate::view::stepping::{DrawingView, RuledOutView, SearchOptions, StartPageView, StoriesView, StoryView};
 use crate::view::{
     AskedCase, AskedCheck, AskedCompare, AskedExport, AskedFind, AskedPath, AskedRun, AskedWalk, CaseView, CheckView,
     ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, InitialMessagesView, KeptView, ModelsView,
-    NeighbourhoodView, PathView, PictureView, PointsView, RefusalView, RunView, StateView,
+    NeighbourhoodView, PathView, PointsView, RefusalView, RunView, StateView,
 };
 use axum::extract::{DefaultBodyLimit, Path, Request, State};
 use axum::http::{StatusCode, header};
@@ -31,9 +29,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 #[cfg(feature = "server")]
-use utoipa::openapi::{RefOr, Schema};
-#[cfg(feature = "server")]
-use utoipa::{OpenApi, PartialSchema};
+use utoipa::OpenApi;
 
 /// The `OpenAPI` 3.1 description of the API.
 #[cfg(feature = "server")]
@@ -83,17 +79,7 @@ struct Document;
 /// The description of the API, as JSON.
 #[cfg(feature = "server")]
 pub fn document() -> String {
-    let mut document = Document::openapi();
-    // Clients that were generated from an earlier description expect all fields in the schemas of these names.
-    for (name, additions) in [("StateView", PictureView::schema()), ("FoundView", SearchDetailsView::schema())] {
-        if let Some(components) = &mut document.components
-            && let Some(RefOr::T(Schema::Object(released))) = components.schemas.get_mut(name)
-            && let RefOr::T(Schema::Object(additions)) = additions
-        {
-            released.properties.extend(additions.properties);
-        }
-    }
-    document.to_pretty_json().unwrap_or_default() + "\n"
+    Document::openapi().to_pretty_json().unwrap_or_default() + "\n"
 }
 
 pub(super) fn api() -> Router<Arc<ServerState>> {
@@ -209,7 +195,7 @@ async fn initial_messages(State(site): State<Arc<ServerState>>, Path(case): Path
 #[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/states/{state}",
     responses((status = 200, body = StateView), (status = 404, body = RefusalView))))]
 async fn state(State(site): State<Arc<ServerState>>, Path((case, state)): Path<(String, String)>) -> Response {
-    respond_for_case(site, Queue::Look, case, move |_, open, _| open.pictured_state(&state)).await
+    respond_for_case(site, Queue::Look, case, move |_, open, _| open.state(&state)).await
 }
 
 /// Lists the actions that are enabled in other states but not in this one, each with the guard that is false.

@@ -6,7 +6,7 @@ use crate::view::{AskedRun, HistoryView, RunView};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use proofmark_check::text::changes;
 use proofmark_conform::alignment::AlignmentVerdict;
-use proofmark_conform::external_trace::Source;
+use proofmark_conform::external_trace::{Source, TraceOptions};
 use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
 use proofmark_conform::links::Plan;
 use proofmark_input as input;
@@ -81,7 +81,7 @@ impl ExplorerState {
     /// Aligns an external program's trace with a model.
     fn external_trace(&self, case: &Case, text: &str) -> Result<RunView, RequestError> {
         let (model, sources) = (case.model, [Source { name: "the file", text }]);
-        let followed = trace::follow(&self.registry, case, &sources, MAX_STATES);
+        let followed = trace::follow(&self.registry, case, &Source::inputs(&sources), &TraceOptions::new(MAX_STATES));
         let followed = followed.map_err(|error| RequestError::Wrong(error.to_string()))?;
         let missing =
             || RequestError::Wrong(format!("traces of {model} cannot be shown here; use `{} trace`", self.program));

@@ -2,7 +2,7 @@
 
 use super::{ExplorerState, options};
 use crate::view::stepping::{StartPageRow, StartPageView, StoriesView, StoryRow, StoryView};
-use crate::view::{AskedCase, AskedFind, CounterexampleView, Goal};
+use crate::view::{AskedCase, CounterexampleView, Goal};
 use crate::{Budget, RequestError};
 use proofmark_check::panics::catch;
 use proofmark_check::{Options, Progress, Watch};
@@ -138,7 +138,7 @@ impl ExplorerState {
         let goal = Goal::Claim { claim: property.to_owned(), predicate: "state".to_owned(), holds: true };
 
         for initial in &open.view.initial {
-            let found = open.find(&AskedFind { from: initial.clone(), goal: goal.clone(), states: None }, budget)?;
+            let found = open.shortest_path(initial, &goal, budget)?;
             if let Some(path) = found.path {
                 return Ok(CounterexampleView {
                     case: open.view.clone(),

@@ -138,6 +138,19 @@ pub struct FoundView {
     pub why: Option<String>,
     /// Duration in seconds.
     pub seconds: f64,
+    /// A path that is not known to be a shortest one. It is present only if the request allows no such `path`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path_from_walks: Option<PathView>,
+    /// Remarks on values in the predicate that never occurred, such as misspelt ones. Backticks quote code.
+    pub remarks: Vec<String>,
+    /// Whether there is a path, and it is known to be a shortest one.
+    pub shortest: bool,
+    /// No path to the goal has fewer steps than this.
+    pub min_steps: usize,
+    /// Number of random walks. Their states are not counted in `looked_at`.
+    pub walks: u64,
+    /// Whether the answer is not final, and there is memory to continue with `resume`.
+    pub resumable: bool,
 }
 
 /// Requests a comparison with a mutant, or with the model without a mutant.

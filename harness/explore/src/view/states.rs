@@ -24,29 +24,14 @@ pub struct StateView {
     pub deadlock: bool,
     /// The enabled steps, in the model's order.
     pub steps: Vec<StepView>,
-}
-
-/// A state as the page gets it. [`StateView`] is public, so it can get no further fields.
-#[derive(Serialize)]
-pub(crate) struct PicturedState {
-    #[serde(flatten)]
-    pub(crate) state: StateView,
-    #[serde(flatten)]
-    pub(crate) picture: PictureView,
-}
-
-/// The data from which the page draws a state.
-#[derive(Serialize)]
-#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
-pub(crate) struct PictureView {
     /// The model's own picture of the state; absent if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
-    pub(crate) picture: Option<Picture>,
+    pub picture: Option<Picture>,
     /// The fields of a state whose value is its `Debug` text; otherwise absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "server", schema(value_type = Option<Object>))]
-    pub(crate) fields: Option<Value>,
+    pub fields: Option<Value>,
 }
 
 /// The messages that are in flight before the first step.

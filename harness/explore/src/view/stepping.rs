@@ -1,6 +1,6 @@
 //! Views that help with stepping through a model: stories, searches, drawings, and the constants that rule actions out.
 
-use super::{CounterexampleView, FoundView};
+use super::CounterexampleView;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -80,34 +80,6 @@ pub(crate) struct SearchOptions {
     /// search begins.
     #[serde(default)]
     pub(crate) resume: bool,
-}
-
-/// The response to a search.
-#[derive(Serialize)]
-pub(crate) struct SearchView {
-    #[serde(flatten)]
-    pub(crate) details: SearchDetailsView,
-    #[serde(flatten)]
-    pub(crate) found: FoundView,
-}
-
-/// The fields that the server adds to the result of a search.
-#[derive(Serialize)]
-#[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
-pub(crate) struct SearchDetailsView {
-    /// A path that is not known to be a shortest one. It is present only if the request allows no such `path`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) path_from_walks: Option<super::PathView>,
-    /// Remarks on values in the predicate that never occurred, such as misspelt ones. Backticks quote code.
-    pub(crate) remarks: Vec<String>,
-    /// Whether there is a path, and it is known to be a shortest one.
-    pub(crate) shortest: bool,
-    /// No path to the goal has fewer steps than this.
-    pub(crate) min_steps: usize,
-    /// Number of random walks. Their states are not counted in `looked_at`.
-    pub(crate) walks: u64,
-    /// Whether the answer is not final, and there is memory to continue with `resume`.
-    pub(crate) resumable: bool,
 }
 
 /// The drawing of a path by Stateright's `Model::as_svg`.

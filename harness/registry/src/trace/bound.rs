@@ -6,7 +6,7 @@
 use crate::{Case, ModelEntry};
 use proofmark_check::{AnyModel, panics};
 use proofmark_conform::alignment::AlignmentVerdict;
-use proofmark_conform::external_trace::{Input, TraceOptions, TraceResult, follow_with};
+use proofmark_conform::external_trace::{Input, TraceOptions, TraceResult, follow};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_row::internal::build_beyond_domains;
 use proofmark_vocabulary::{Describe, Domain, Model, Value};
@@ -155,7 +155,7 @@ impl Probe<'_> {
             return Reach::NoFurther;
         }
 
-        let result = match panics::isolate(|| follow_with(self.case.model, &model, self.inputs, &self.options)) {
+        let result = match panics::isolate(|| follow(self.case.model, &model, self.inputs, &self.options)) {
             Ok(Ok(result)) => result,
             Ok(Err(_)) => return Reach::NoFurther,
             Err(_) => return Reach::Overflows,

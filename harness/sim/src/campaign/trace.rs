@@ -6,7 +6,7 @@ use crate::kernel::event::{Event, EventKind};
 use crate::kernel::failure::Failure;
 use crate::kernel::world;
 use proofmark_check::AnyModel;
-use proofmark_conform::external_trace::{Input, TraceOptions, follow_with};
+use proofmark_conform::external_trace::{Input, TraceOptions, follow};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_recorder::Recorder;
 use proofmark_scenario::run::Rule;
@@ -77,7 +77,7 @@ fn check(
     let followed = if text.is_empty() {
         Err("The program has recorded nothing.".to_owned())
     } else {
-        follow_with(name, model, &[Input::text(FILE, &text)], options).map_err(|error| error.to_string())
+        follow(name, model, &[Input::text(FILE, &text)], options).map_err(|error| error.to_string())
     };
     checked.files.push((FILE, text));
     let Ok(followed) = followed.map_err(|reason| checked.undecided = Some(reason)) else { return Ok(()) };

@@ -44,7 +44,7 @@ pub(crate) struct Simulation {
     ])]
     pub(crate) simulate: bool,
     /// Number of walks (default: 10000, or as many as --timeout allows)
-    #[arg(long, visible_aliases = ["seeds", "runs"], value_name = "N", requires = "simulate")]
+    #[arg(long, value_name = "N", requires = "simulate")]
     #[arg(value_parser = value_parser!(u64).range(1..))]
     pub(crate) walks: Option<u64>,
     /// Seed of the walks (default: 0)

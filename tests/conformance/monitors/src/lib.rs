@@ -13,9 +13,7 @@ mod lock;
 mod log;
 mod trace;
 
-use proofmark_conform::external_trace::{
-    FileError, Format, GeneralFormat, Input, Line, Source, TraceResult, Traces, header,
-};
+use proofmark_conform::external_trace::{FileError, Format, GeneralFormat, Input, Line, TraceResult, Traces, header};
 
 /// The traces that one monitor judges.
 #[derive(Clone, Copy, Debug)]
@@ -62,10 +60,6 @@ impl Traces for MonitoredTraces {
         names_model && self.recognises_inputs(&[Input::text("", text)]).unwrap_or(false)
     }
 
-    fn judge(&self, sources: &[Source<'_>]) -> Result<TraceResult, FileError> {
-        self.judge_inputs(&Source::inputs(sources))
-    }
-
     fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError> {
         // Without the fields, an event is recognised even if they are misplaced. The check then says so.
         let format = GeneralFormat::new(self.actions.iter().map(|action| action.name), []);
@@ -82,7 +76,7 @@ impl Traces for MonitoredTraces {
         Ok(false)
     }
 
-    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
+    fn judge(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         (self.check)(inputs)
     }
 }

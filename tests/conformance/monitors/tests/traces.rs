@@ -25,7 +25,7 @@ fn lines(events: &str) -> String {
 fn judge_files(kind: MonitoredTraces, files: &[String]) -> Result<TraceResult, FileError> {
     let inputs: Vec<_> = files.iter().map(|text| Input::text("run", text)).collect();
     assert!(kind.recognises_inputs(&inputs).unwrap(), "{files:?}");
-    kind.judge_inputs(&inputs)
+    kind.judge(&inputs)
 }
 
 /// Judges events, where `|` begins another file.
@@ -117,7 +117,8 @@ fn a_failure_shrinks_to_a_trace_with_a_header() {
     let header = r#"{"trace":3,"model":"mutual-exclusion"}"#;
     let text = lines("a Grant; a Unlock; b Grant; a Grant lock=2; c Grant; b Unlock");
     let sources = [Source { name: "run", text: &text }];
-    let (short, _) = shrink(header, &sources, Duration::MAX, |sources| LOCK.judge(sources)).unwrap().unwrap();
+    let (short, _) =
+        shrink(header, &sources, Duration::MAX, |sources| LOCK.judge(&Source::inputs(sources))).unwrap().unwrap();
     assert_eq!(short, format!("{header}\n{}", lines("b Grant; c Grant")));
     assert!(LOCK.recognises(&short) && !LOCK.recognises(&text));
 }
@@ -136,7 +137,7 @@ fn bad_input_is_refused() {
     ] {
         let files: Vec<_> = events.split('|').map(lines).collect();
         let sources: Vec<_> = files.iter().map(|text| Source { name: "run", text }).collect();
-        let error = kind.judge(&sources).unwrap_err().to_string();
+        let error = kind.judge(&Source::inputs(&sources)).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     }
 

@@ -18,7 +18,7 @@ mod names;
 mod shown;
 mod variables;
 
-use proofmark_conform::external_trace::{FileError, Format, GeneralFormat, Input, Line, Source, TraceResult, Traces};
+use proofmark_conform::external_trace::{FileError, Format, GeneralFormat, Input, Line, TraceResult, Traces};
 
 /// Traces of Raft implementations.
 #[derive(Clone, Copy, Debug)]
@@ -29,15 +29,11 @@ impl Traces for RaftTraces {
         self.recognises_inputs(&[Input::text("", text)]).unwrap_or(false)
     }
 
-    fn judge(&self, sources: &[Source<'_>]) -> Result<TraceResult, FileError> {
-        self.judge_inputs(&Source::inputs(sources))
-    }
-
     fn recognises_inputs(&self, inputs: &[Input<'_>]) -> Result<bool, FileError> {
         Ok(writer_of(inputs)?.is_some())
     }
 
-    fn judge_inputs(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
+    fn judge(&self, inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         match writer_of(inputs)? {
             Some(Writer::Etcd) => etcd::judge(inputs),
             Some(Writer::Any) | None => events::judge(inputs),

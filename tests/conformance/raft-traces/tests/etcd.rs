@@ -22,7 +22,7 @@ type Trace = (String, String);
 fn try_judge(texts: &[impl AsRef<str>]) -> Result<TraceResult, FileError> {
     let names: Vec<_> = (0..texts.len()).map(|file| file.to_string()).collect();
     let sources: Vec<_> = names.iter().zip(texts).map(|(name, text)| Source { name, text: text.as_ref() }).collect();
-    RaftTraces.judge(&sources)
+    RaftTraces.judge(&Source::inputs(&sources))
 }
 
 fn judge(texts: &[impl AsRef<str>]) -> Conformance {

@@ -1,6 +1,6 @@
 //! Traces in the format that any program can write: servers `a`, `b` and `c`.
 
-use proofmark_conform::external_trace::{Source, Traces};
+use proofmark_conform::external_trace::{Input, Traces};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 fn evidence(events: &[Value]) -> Option<String> {
     let start = |node| json!({ "node": node, "action": "Start", "state": { "voters": ["a", "b", "c"] } });
     let lines: Vec<_> = ["a", "b", "c"].map(start).iter().chain(events).map(Value::to_string).collect();
-    let found = RaftTraces.judge(&[Source { name: "trace", text: &lines.join("\n") }]).unwrap().found;
+    let found = RaftTraces.judge(&[Input::text("trace", &lines.join("\n"))]).unwrap().found;
     assert_eq!(found.verdict == ConformVerdict::Ok, found.divergence.is_none());
     found.divergence.map(|divergence| divergence.evidence)
 }
@@ -267,7 +267,7 @@ fn a_damaged_event_behind_a_divergence_is_an_error() {
         json!({ "node": "a", "state": { "comit_index": 0 } }),
     ];
     let text = text.map(|event| event.to_string()).join("\n");
-    let error = RaftTraces.judge(&[Source { name: "trace", text: &text }]).unwrap_err().to_string();
+    let error = RaftTraces.judge(&[Input::text("trace", &text)]).unwrap_err().to_string();
     assert!(error.starts_with("trace:3: no variable is named `comit_index`"), "{error}");
 }
 
@@ -279,7 +279,7 @@ fn a_long_log_of_tracing_shows_the_latest_events_before_a_divergence() {
     lines.extend([1, 0].map(|index| logged(json!({ "node": 1, "commit_index": index }))));
     let text = lines.join("\n");
     assert!(RaftTraces.recognises(&text));
-    let followed = RaftTraces.judge(&[Source { name: "log", text: &text }]).unwrap();
+    let followed = RaftTraces.judge(&[Input::text("log", &text)]).unwrap();
     assert_eq!(followed.before().last(), Some(&"node 1: Write, write = 999"));
     assert_eq!((followed.found.verdict, followed.found.steps), (ConformVerdict::Diverged, 1003));
     assert_eq!(followed.found.divergence.unwrap().at, "log:1003");
@@ -315,7 +315,7 @@ fn a_vote_for_nobody_may_be_null() {
 
 #[test]
 fn a_trace_without_syncs_has_that_assumption() {
-    let assumed = |text: &str| RaftTraces.judge(&[Source { name: "trace", text }]).unwrap().assumed();
+    let assumed = |text: &str| RaftTraces.judge(&[Input::text("trace", text)]).unwrap().assumed();
     let start = json!({ "node": "a", "action": "Start", "state": { "voters": ["a"] } });
     let sync = json!({ "node": "a", "action": "Sync" });
     assert_eq!(assumed(&start.to_string()), ["assumed: writes are durable at once on servers that record no Sync (a)"]);

@@ -1,7 +1,7 @@
 //! Traces that have what servers store instead of the messages that they receive. A term belongs to the server that can
 //! lead it, and the latest configuration is in force.
 
-use proofmark_conform::external_trace::{Source, Traces};
+use proofmark_conform::external_trace::{Input, Traces};
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde_json::{Value, json};
 
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 fn evidence(events: &[Value]) -> Option<String> {
     let start = |node| json!({ "node": node, "action": "Start", "state": { "latest_voters": ["a", "b", "c"] } });
     let lines: Vec<_> = ["a", "b", "c"].map(start).iter().chain(events).map(Value::to_string).collect();
-    let found = RaftTraces.judge(&[Source { name: "trace", text: &lines.join("\n") }]).unwrap().found;
+    let found = RaftTraces.judge(&[Input::text("trace", &lines.join("\n"))]).unwrap().found;
     found.divergence.map(|divergence| divergence.evidence)
 }
 

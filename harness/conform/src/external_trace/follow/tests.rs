@@ -1,6 +1,6 @@
 //! Assumed steps, in traces of a store that must flush a write before it acknowledges it.
 
-use crate::external_trace::{Input, TraceOptions, TraceResult, follow_with};
+use crate::external_trace::{Input, TraceOptions, TraceResult, follow};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Plain};
@@ -56,7 +56,7 @@ fn trace_of(actions: &[Action]) -> String {
 
 fn check(text: &str, assume_steps: bool) -> TraceResult {
     let options = TraceOptions { max_states: 100_000, assume_steps };
-    follow_with("store", &AnyModel::new(Arc::new(Plain(Store))), &[Input::text("trace", text)], &options).unwrap()
+    follow("store", &AnyModel::new(Arc::new(Plain(Store))), &[Input::text("trace", text)], &options).unwrap()
 }
 
 #[test]

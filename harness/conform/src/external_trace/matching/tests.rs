@@ -1,6 +1,6 @@
 //! Traces whose values `serde_json` has written.
 
-use crate::external_trace::{Source, follow};
+use crate::external_trace::{Input, TraceOptions, follow};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Plain, Value};
@@ -80,7 +80,8 @@ fn described(x: &dyn Debug, described: Value) -> AnyModel {
 }
 
 fn conforms(model: &AnyModel, event: &Json) -> bool {
-    let result = follow("constant", model, &[Source { name: "trace", text: &event.to_string() }], 100).unwrap();
+    let result =
+        follow("constant", model, &[Input::text("trace", &event.to_string())], &TraceOptions::new(100)).unwrap();
     assert!(matches!(result.found.verdict, ConformVerdict::Ok | ConformVerdict::Diverged), "{event}");
     result.found.verdict == ConformVerdict::Ok
 }

@@ -1,6 +1,6 @@
 //! The search, compared with one that keeps every state.
 
-use crate::external_trace::{Source, follow};
+use crate::external_trace::{Input, TraceOptions, follow};
 use crate::outcome::ConformVerdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Plain, Value};
@@ -81,7 +81,7 @@ fn check(model: Workers, events: &[Event], limit: usize) -> (ConformVerdict, usi
         writeln!(text, "{{\"node\":0{action},\"state\":{{{state}}}}}").unwrap();
     }
     let model = AnyModel::new(Arc::new(model));
-    let found = follow("workers", &model, &[Source { name: "trace", text: &text }], limit).unwrap().found;
+    let found = follow("workers", &model, &[Input::text("trace", &text)], &TraceOptions::new(limit)).unwrap().found;
     (found.verdict, found.divergence.map_or(events.len(), |divergence| divergence.events))
 }
 
@@ -191,7 +191,7 @@ fn a_trace_without_a_step_is_vacuous() {
 
 fn follow_ticks(text: &str) -> ConformVerdict {
     let model = AnyModel::new(Arc::new(Plain(Ticks)));
-    follow("ticks", &model, &[Source { name: "trace", text }], 5_000).unwrap().found.verdict
+    follow("ticks", &model, &[Input::text("trace", text)], &TraceOptions::new(5_000)).unwrap().found.verdict
 }
 
 #[test]

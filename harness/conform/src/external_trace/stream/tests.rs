@@ -1,5 +1,6 @@
 use super::*;
-use crate::external_trace::{GeneralFormat, Source, ordered, read_events};
+use crate::external_trace::order::in_causal_order;
+use crate::external_trace::{GeneralFormat, Source};
 use proptest::prelude::*;
 use serde_json::json;
 
@@ -143,7 +144,7 @@ proptest! {
     fn any_window_gives_the_order_of_events_in_memory(files in any_files(), window in 1..400_usize) {
         let texts: Vec<_> = files.iter().map(|lines| lines.join("\n")).collect();
         let sources: Vec<_> = texts.iter().map(|text| Source { name: "trace", text }).collect();
-        let expected: Vec<_> = ordered(read_events(&sources).unwrap()).into_iter().map(|(place, _)| place).collect();
+        let expected = order_in_memory(&sources);
         let streamed = read(&files, Limits { window, ..LIMITS }).order;
         prop_assert_eq!(streamed.into_iter().map(|(place, _)| place).collect::<Vec<_>>(), expected);
     }
@@ -160,4 +161,26 @@ proptest! {
             prop_assert_eq!(causality, &if holds { Causality::Holds } else { Causality::NeverSent });
         }
     }
+}
+
+/// Reads all events into memory, and returns their places in causal order.
+fn order_in_memory(sources: &[Source<'_>]) -> Vec<Place> {
+    let mut events = Vec::new();
+    let inputs = Source::inputs(sources);
+    let scanned = Stream::scan(GeneralFormat::default(), &inputs, |place, event| {
+        events.push((place, event));
+        Ok(())
+    });
+    scanned.unwrap();
+
+    let mut nodes: Vec<_> = events.iter().map(|(_, event)| event.node.clone()).collect();
+    nodes.sort();
+    nodes.dedup();
+    let ordered = in_causal_order(
+        events,
+        |(_, event)| nodes.binary_search(&event.node).unwrap(),
+        |(_, event)| event.sent.clone(),
+        |(_, event)| event.received.clone(),
+    );
+    ordered.into_iter().map(|(place, _)| place).collect()
 }
