@@ -1,5 +1,7 @@
 //! Searches every reachable state of a model, judges its properties, and says what it does not know.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
 //! every run and with any number of threads. With [`Options::depth_first`], a faster search without an order comes

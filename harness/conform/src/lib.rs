@@ -1,5 +1,7 @@
 //! Checks that code conforms to its model, for any protocol.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! | module | content |
 //! | --- | --- |
 //! | [`cluster`] | the nodes of a system as a model, which is explored like any other |

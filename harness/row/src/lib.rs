@@ -1,5 +1,7 @@
 //! A model with its type erased: its [`ModelEntry`] in a registry, which makes a [`Case`] for a bound.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! Commands, reports and tests use only these entries. The crate of a model makes its own entry, so the checker for
 //! that model is compiled there. This crate does not depend on the conformance checks, so a change to those rebuilds no
 //! model.

@@ -1,6 +1,8 @@
 //! Turns bytes into text for every reader of proofmark, parses durations, and checks that JSON fits into memory before
 //! it is parsed. Users' tests build this crate, so it has few dependencies.
 //!
+//! This crate is internal to proofmark: do not depend on it directly.
+//!
 //! A text is UTF-8, unless a byte-order mark says that it is UTF-16. No encoding is guessed. The mark is removed, and
 //! CR LF and CR become LF.
 
