@@ -42,9 +42,8 @@ pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};
 pub use salvage::salvage;
-#[doc(hidden)]
-pub use salvage::salvage_nodes;
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
+pub use shards::{SalvageReport, SalvagedShard};
 pub use store::{Command, Limits, Store};
 
 /// The number of items of a collection that a check of invariants examines. The checks run after each step in builds

@@ -156,7 +156,7 @@ pub enum Message<S: StateMachine> {
 
 impl<S: StateMachine> Message<S> {
     /// Returns whether it goes to a router. All others go to a shard.
-    pub fn is_for_router(&self) -> bool {
+    fn is_for_router(&self) -> bool {
         matches!(self, Self::Answer { .. } | Self::Refused { .. })
     }
 }

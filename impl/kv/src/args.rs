@@ -58,7 +58,6 @@ pub(crate) enum Command {
     /// Print the value of a key, or the keys of a range with their values
     Get(Get),
     /// Delete a key or a range
-    #[command(alias = "del")]
     Delete(Range),
     /// Print the changes of a key or a range, until Ctrl-C
     Watch {
@@ -177,7 +176,6 @@ pub(crate) enum Lease {
         once: bool,
     },
     /// Print the time that a lease has left
-    #[command(alias = "timetolive")]
     TimeToLive {
         /// ID of the lease
         id: u64,

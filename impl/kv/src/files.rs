@@ -3,7 +3,7 @@
 use crate::{Exit, Failure, Result, usage};
 use proofmark_impl::drive::Tls;
 use proofmark_impl::kv::shards::SalvageReport;
-use proofmark_impl::kv::{Backup, Client, salvage_nodes};
+use proofmark_impl::kv::{Backup, Client, salvage};
 use std::fs::File;
 use std::io::{self, BufReader, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -72,7 +72,7 @@ async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 pub(crate) async fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
     // Reading can take minutes. A wrong path must show before that, and an interruption must leave no file behind.
     drop(temporary_file(path).map_err(failed(path))?);
-    let (contents, report) = salvage_nodes(from).map_err(|error| match Failure::from(error) {
+    let (contents, report) = salvage(from).map_err(|error| match Failure::from(error) {
         Failure(Exit::Io, problem) => {
             Failure(Exit::Io, format!("{problem}\n  `--from` needs stopped nodes; leave out a damaged directory"))
         }

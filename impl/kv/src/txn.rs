@@ -28,7 +28,7 @@ pub(crate) fn operation(text: &str) -> Result<RequestOp, String> {
     let mut words = words(text)?.into_iter();
     match (words.next().unwrap_or_default().to_lowercase().as_str(), words.next(), words.next(), words.next()) {
         ("get", Some(key), None, _) => Ok(RequestOp::Range(KeyRange::key(key))),
-        ("delete" | "del", Some(key), None, _) => Ok(RequestOp::DeleteRange(KeyRange::key(key))),
+        ("delete", Some(key), None, _) => Ok(RequestOp::DeleteRange(KeyRange::key(key))),
         ("put", Some(key), Some(value), None) => {
             Ok(RequestOp::Put(PutRequest { key: key.into(), value: value.into(), lease: 0 }))
         }

@@ -14,31 +14,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Returns the contents of a snapshot file with every entry in a node's log, committed or not. It lacks acknowledged
-/// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap. The directory is only read.
+/// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap.
 ///
-/// # Errors
-/// If the directory is in use, damaged, not that of a node, or that of a store with shards.
-pub fn salvage(directory: &Path) -> Result<Vec<u8>, ServeError> {
-    let storage = open(directory)?;
-    if shards_in(&storage.identity().protocol).is_some() {
-        return Err(ServeError::Settings(format!(
-            "{} has only some replicas of a store with shards; give the directories of all surviving nodes to `kv \
-             snapshot save --from`",
-            directory.display()
-        )));
-    }
-    salvage_without_shards(storage, directory)
-}
-
-/// Like [`salvage`], but also takes the surviving nodes of a store with shards, and then reports what the file may
-/// lack. Each path is the directory of a node, or has such directories with the names `node-ID`.
-///
-/// This function is public only for the command line. It may change in any release.
+/// Each path is the directory of a node, or has such directories with the names `node-ID`. They are only read. For a
+/// store with shards, give all surviving nodes. The report then says what the file may lack.
 ///
 /// # Errors
 /// If a directory is in use, damaged or not that of a node, if the nodes are of different clusters, or if there are
 /// several of a store without shards.
-pub fn salvage_nodes(paths: &[PathBuf]) -> Result<(Vec<u8>, Option<SalvageReport>), ServeError> {
+pub fn salvage(paths: &[PathBuf]) -> Result<(Vec<u8>, Option<SalvageReport>), ServeError> {
     let directories: Vec<_> = paths.iter().flat_map(|path| node_directories(path)).collect();
     let (first, others) = directories.split_first().ok_or(ServeError::Settings("no directory is given".to_owned()))?;
     let storage = open(first)?;

@@ -58,9 +58,8 @@ impl fmt::Display for Property {
     }
 }
 
-/// Bugs with the property that [`check`] must report for each. The length is part of the released type, so
-/// [`Bug::OldSnapshotFreedEarly`] is not among them. `proofmark mutants kv` runs all bugs.
-pub const MUTANTS: [(Bug, Property); 9] = [
+/// Bugs with the property that [`check`] must report for each.
+pub const MUTANTS: &[(Bug, Property)] = &[
     (Bug::NoSync, Property::Durability),
     (Bug::NoDirectorySync, Property::Durability),
     (Bug::FailedSyncRetried, Property::FailStop),
@@ -70,4 +69,5 @@ pub const MUTANTS: [(Bug, Property); 9] = [
     (Bug::RecoveryTrustsCache, Property::StableRecovery),
     (Bug::DeletesBeforeSnapshot, Property::Durability),
     (Bug::SnapshotRenamedBeforeSync, Property::Durability),
+    (Bug::OldSnapshotFreedEarly, Property::Durability),
 ];

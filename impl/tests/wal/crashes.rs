@@ -31,7 +31,7 @@ fn the_log_survives_faults_at_every_point() {
 fn each_bug_violates_its_property() {
     let seeds: &[u64] = if is_deep() { &[0, 1, 2, 3, 50, 100, 150] } else { &[0, 50] };
     for &seed in seeds {
-        for (bug, property) in MUTANTS {
+        for &(bug, property) in MUTANTS {
             let Err(violation) = check(seed, Planted::some(bug)) else { panic!("seed {seed}: {bug:?} survived") };
             assert_eq!(violation.property, property, "seed {seed}: {bug:?}: {violation}");
         }
