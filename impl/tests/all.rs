@@ -10,4 +10,5 @@ mod lock_service;
 mod nodes;
 mod planted;
 mod snapshots;
+mod stored;
 mod wal;
