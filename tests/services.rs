@@ -56,7 +56,7 @@ fn options_that_do_not_apply_are_refused() {
 fn every_bug_has_its_evidence_in_the_list() {
     let service: Value = serde_json::from_str(&run(tempdir().unwrap().path(), "list kv --format json", 0)).unwrap();
     let mutants = service["suites"].as_array().unwrap().iter().flat_map(|suite| suite["mutants"].as_array().unwrap());
-    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 50);
+    assert_eq!(mutants.filter(|mutant| mutant["expected"][0]["evidence"].is_string()).count(), 47);
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The driver refuses peers with other settings or a new directory, and accepts those of earlier releases. The tests
-//! carry each handshake from one node to another, so they see the answer and need no election.
+//! The driver refuses peers with other settings, a new directory, or a release that is too old. The tests carry each
+//! handshake from one node to another, so they see the answer and need no election.
 
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::drive::{
@@ -193,43 +193,34 @@ async fn a_node_does_not_start_with_a_damaged_list_of_directories() {
     assert!(error.contains("peers.wal is corrupt"), "{error}");
 }
 
-/// A released node closes its connection if anything follows the answer to its handshake.
 #[tokio::test]
-async fn a_released_peer_is_accepted_even_if_its_directory_is_known() {
+async fn a_peer_of_a_release_that_is_too_old_is_told_how_to_upgrade() {
     let of_raft = raft_node(1, new_disk()).await;
-    assert_eq!(raft_node(2, new_disk()).await.greet(&of_raft).await, Ok(()));
     let of_paxos = paxos_node(1, Members::new([NodeId(1), NodeId(2)], [])).await;
-
-    for (address, released) in [(&of_raft.address, RELEASED_RAFT), (&of_paxos.address, RELEASED_PAXOS)] {
+    // Node 2 of cluster 7 connects to node 1. The first frame is of version 3, and the others are of `d6af6282`.
+    let cases: [(_, &[u8], _); 3] = [
+        (&of_raft.address, b"PMRK\x01\x03\x01\x07\x01\x02\x01\0\0", "node 2 speaks only version 3"),
+        (&of_raft.address, b"PMRK\x01\x04\x01\x07\x01\x02\x01\0\0", "node 2 sends no credentials"),
+        (&of_paxos.address, b"PMRP\x01\x04\x01\x07\x01\x02\x01\0\0\x05paxos", "node 2 sends no credentials"),
+    ];
+    for (address, hello, reason) in cases {
         let mut stream = TcpStream::connect(address).await.unwrap();
-        stream.write_all(&frame(released.hello)).await.unwrap();
-        assert_eq!(read_frame(&mut stream).await, released.welcome);
-        // A slow frame would cause receipts.
-        for byte in frame(RELEASED_PING) {
-            stream.write_all(&[byte]).await.unwrap();
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        stream.shutdown().await.unwrap();
+        stream.write_all(&frame(hello)).await.unwrap();
+        let answer: Result<Welcome, String> = postcard::from_bytes(&read_frame(&mut stream).await).unwrap();
+        let refusal = answer.unwrap_err();
+        assert!(refusal.contains(reason) && refusal.contains("to release f92a1dbb first"), "{refusal}");
         assert_eq!(timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap(), 0);
     }
 }
 
-/// A released node ignores the end of a handshake, and knows only the frames that existed then.
 #[tokio::test]
-async fn a_released_peer_can_read_all_that_it_gets() {
-    async fn check<L: ReplicatedLog<Proposal<u64>>>(mut node: Node<L>, released: Released) {
-        let (mut stream, hello) = node.connect_to(NodeId(1)).await;
-        assert!(hello.starts_with(released.hello), "{hello:?}");
-        stream.write_all(&frame(released.welcome)).await.unwrap();
-        assert_eq!(read_frame(&mut stream).await, RELEASED_PING);
-
-        node.network.mark_retransmission(NodeId(1));
-        assert!(!node.network.is_retransmitting(NodeId(1)));
-        drop(node.network);
-        assert_eq!(timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap(), 0);
-    }
-    check(raft_node(2, new_disk()).await, RELEASED_RAFT).await;
-    check(paxos_node(2, Members::default()).await, RELEASED_PAXOS).await;
+async fn a_peer_of_f92a1dbb_is_admitted() {
+    let node = raft_node(1, new_disk()).await;
+    let mut stream = TcpStream::connect(&node.address).await.unwrap();
+    // It offers versions 1 to 4. Its credentials have the ID 9 for its directory, and no fingerprint.
+    stream.write_all(&frame(b"PMRK\x01\x04\x01\x07\x01\x02\x01\0\0\x01\x01\x02\x09\0")).await.unwrap();
+    assert_eq!(read_frame(&mut stream).await, b"\0\x04\x07\0\x04raft");
+    assert_eq!(read_frame(&mut stream).await, [0], "a receipt follows the handshake");
 }
 
 /// A node whose network runs, but which takes no steps.
@@ -239,12 +230,6 @@ struct Node<L: ReplicatedLog<Proposal<u64>>> {
     disk: SimulatedDisk,
     network: Tcp<Server<L, Sum>>,
     _driver: Driver<Server<L, Sum>>,
-}
-
-/// The frames of `d6af6282`, when node 2 of cluster 7 connects to node 1.
-struct Released {
-    hello: &'static [u8],
-    welcome: &'static [u8],
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -327,9 +312,4 @@ async fn read_frame(stream: &mut TcpStream) -> Vec<u8> {
     body
 }
 
-const RELEASED_RAFT: Released =
-    Released { hello: b"PMRK\x01\x04\x01\x07\x01\x02\x01\x00\x00", welcome: b"\x00\x04\x07\x00\x04raft" };
-const RELEASED_PAXOS: Released =
-    Released { hello: b"PMRP\x01\x04\x01\x07\x01\x02\x01\x00\x00\x05paxos", welcome: b"\x00\x04\x07\x00\x05paxos" };
-const RELEASED_PING: &[u8] = b"\x01\x00\x00";
 const PATIENCE: Duration = Duration::from_mins(1);

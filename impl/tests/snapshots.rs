@@ -419,7 +419,7 @@ fn a_stored_commit_index_of_raft_changes_nothing_else_and_survives_compaction() 
     let recovered = recover(&records);
     assert_eq!(recovered.commit(), 2_048);
 
-    // The format is frozen. Older programs read these as records without entries, after the end of the log.
+    // Stored logs have this format: records without entries, after the end of the log.
     let stored = [1_024, 2_048]
         .map(|index| raft::Record::Entries { previous: (1 << 63) + index, entries: [].into_iter().collect() });
     let mut older = records.clone();

@@ -193,12 +193,11 @@ async fn wait_until_ready(peers: &Peers, has_http: bool) {
         }
     };
     if has_http && tokio::time::timeout(Duration::from_secs(30), announced).await.is_err() {
-        note("warning: the HTTP API may not work yet, since it needs all members once; see `kv status`");
+        note("warning: not all members have announced their HTTP addresses yet; see `kv status`");
     }
 }
 
-/// Returns whether the nodes that are still members run and have announced their URLs. The first announcement also
-/// lets the cluster take the writes of the HTTP API.
+/// Returns whether the nodes that are still members run and have announced their URLs.
 async fn serves_http(client: &Client, peers: &Peers) -> std::result::Result<bool, ClientError> {
     let Response::ClientUrls(urls) = client.call(Request::ClientUrls { serializable: false }).await? else {
         return Ok(false);

@@ -8,7 +8,7 @@ use super::pool::{Pool, Slot, Warnings};
 use super::progress::{Meter, Receipt};
 use super::tcp::{Frame, Heard, Shared};
 use super::wire::{Wire, decode, in_time, invalid};
-use super::{Handle, Hello, Peer, Refusal, TcpOptions, Welcome};
+use super::{Handle, Hello, Peer, TcpOptions, Welcome};
 use crate::replicated::Service;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -18,17 +18,9 @@ use tokio::time::{Instant, timeout};
 
 /// The other side of a connection.
 enum Guest<S: Service> {
-    Peer(PeerGuest),
-    /// A client, with the version and the check of its commands.
-    Client(u16, Option<ClientGate<S>>),
-}
-
-struct PeerGuest {
-    peer: Peer,
-    /// The version that both sides speak.
-    version: u16,
-    /// Whether the peer has sent credentials. Earlier releases close the connection if a frame follows the handshake.
-    reads_receipts: bool,
+    Peer(Peer),
+    /// A client, with the check of its commands.
+    Client(Option<ClientGate<S>>),
 }
 
 type ClientGate<S> = Arc<dyn Gate<<S as Service>::Command, <S as Service>::Output>>;
@@ -67,9 +59,7 @@ async fn serve<S: Service>(
     drop(handshake);
     let result = match greeted {
         Ok((wire, Guest::Peer(peer), slot)) => slot.run(serve_peer(wire, &slot, peer, &shared, &handle)).await,
-        Ok((wire, Guest::Client(version, gate), slot)) => {
-            slot.run(serve_client(wire, &slot, version, gate, &handle)).await
-        }
+        Ok((wire, Guest::Client(gate), slot)) => slot.run(serve_client(wire, &slot, gate, &handle)).await,
         Err(error) => Err(error),
     };
     match result {
@@ -102,15 +92,13 @@ async fn greet<S: Service>(
         let (guest, slot) = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from)).map_err(invalid)?;
             shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
-            let reads_receipts = hello.credentials.is_some();
-            if let Some(credentials) = hello.credentials {
-                shared.admission.admit(peer.from, *credentials).await?;
-            }
-            (Guest::Peer(PeerGuest { peer, version, reads_receipts }), enter(&pools.peers).await?)
+            let credentials = hello.credentials.expect("the check has refused a peer without credentials");
+            shared.admission.admit(peer.from, *credentials).await?;
+            (Guest::Peer(peer), enter(&pools.peers).await?)
         } else {
             let gate = handle.gates.as_ref().map(|gates| gates(certificate.as_ref()));
             let is_operator = hello.is_operator && gate.as_ref().is_none_or(|gate| gate.is_operator());
-            (Guest::Client(version, gate), pools.enter_client(is_operator).await?)
+            (Guest::Client(gate), pools.enter_client(is_operator).await?)
         };
         let addresses = shared.peers.lock().clone();
         Ok((Welcome { version, cluster: shared.cluster, addresses, protocol: shared.protocol.clone() }, guest, slot))
@@ -145,14 +133,13 @@ fn refuse(pool: &Pool) -> io::Error {
 async fn serve_peer<S: Service>(
     Wire { mut reader, mut writer, .. }: Wire,
     slot: &Slot,
-    PeerGuest { peer, version, reads_receipts }: PeerGuest,
+    peer: Peer,
     shared: &Shared,
     handle: &Handle<S>,
 ) -> io::Result<()> {
     let silent = |_| io::Error::new(ErrorKind::TimedOut, format!("the peer has sent nothing for {PEER_TIMEOUT:?}"));
-    let mut send_receipt = async |receipt: Receipt| if reads_receipts { writer.write(&receipt).await } else { Ok(()) };
     let mut meter = Meter::new();
-    send_receipt(Receipt::Delivered).await?;
+    writer.write(&Receipt::Delivered).await?;
     loop {
         while let Some(frame) = reader.take_frame(S::MESSAGE_BYTES)? {
             match decode(&frame)? {
@@ -164,10 +151,10 @@ async fn serve_peer<S: Service>(
                 Frame::Ping(ping) => {
                     shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
                     meter.record_ping();
-                    let heard = Heard { at: Instant::now(), address: peer.address.clone(), ping, version };
+                    let heard = Heard { at: Instant::now(), address: peer.address.clone(), ping };
                     shared.heard.lock().insert(peer.from, heard);
                 }
-                Frame::Marker => send_receipt(Receipt::Delivered).await?,
+                Frame::Marker => writer.write(&Receipt::Delivered).await?,
             }
         }
 
@@ -180,7 +167,7 @@ async fn serve_peer<S: Service>(
             shared.transfers.lock().record(peer.from, delay);
             // The next ping is behind this frame.
             shared.heard.lock().entry(peer.from).and_modify(|heard| heard.at = Instant::now());
-            send_receipt(Receipt::Progress { delay_micros: delay.as_micros() as u32 }).await?;
+            writer.write(&Receipt::Progress { delay_micros: delay.as_micros() as u32 }).await?;
         }
     }
 }
@@ -188,7 +175,6 @@ async fn serve_peer<S: Service>(
 async fn serve_client<S: Service>(
     Wire { mut reader, mut writer, .. }: Wire,
     slot: &Slot,
-    version: u16,
     gate: Option<ClientGate<S>>,
     handle: &Handle<S>,
 ) -> io::Result<()> {
@@ -208,7 +194,6 @@ async fn serve_client<S: Service>(
             };
             match admitted {
                 Ok(()) => handle.submit(command, route),
-                Err(refusal) if version < DENIED_VERSION => route.refuse(Refusal::Invalid(refusal.to_string())),
                 Err(refusal) => route.refuse(refusal),
             }
         }
@@ -222,8 +207,6 @@ async fn serve_client<S: Service>(
 }
 
 const BAD_CONNECTIONS: &str = "proofmark_bad_connections_total";
-/// The first version whose clients can read [`Refusal::Denied`].
-const DENIED_VERSION: u16 = 4;
 /// The silence after which a peer gives way to a new one. A running peer sends ten pings per second.
 const PEER_GRACE: Duration = Duration::from_secs(1);
 /// The silence after which a peer's connection is closed.

@@ -5,8 +5,7 @@
 //! a peer refuses that peer with any other directory. Nodes also pass on the IDs that they know, which protects those
 //! that have never met the peer.
 //!
-//! Peers of earlier releases send no credentials, and are admitted. A node whose disk has been full since its upgrade
-//! has no ID yet, and behaves like one of them.
+//! A directory whose disk is full may have no ID yet. Its node is admitted by the peers that know no ID for it.
 
 use super::wire::{encode, invalid};
 use super::{Error, Storage, host};
@@ -29,7 +28,7 @@ pub(super) struct Admission {
 }
 
 /// The part of a peer's handshake that decides whether it is admitted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Credentials {
     /// The directories that the sender knows, including its own.
     directories: DirectoryIds,

@@ -453,9 +453,6 @@ impl<S: Service> Driver<S> {
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
         self.continue_action(network);
-        self.node.set_version(network.version());
-        let versions = addresses.keys().filter_map(|&id| Some((id, network.peer_version(id)?)));
-        self.node.set_peer_versions(&versions.collect());
         // After a restart, the node needs the addresses before it can learn which entries are committed.
         self.checkpoints.lacks_addresses |= addresses != self.addresses;
         self.addresses = addresses;

@@ -69,7 +69,7 @@ pub enum Refusal {
     /// The node has stopped, lost the leadership, or has too many unsent answers. The command may take effect.
     #[error("the node has stopped, lost the leadership, or has too many unsent answers")]
     Unknown,
-    /// The client's certificate does not allow the command. Before version 4, a client gets `Invalid` instead.
+    /// The client's certificate does not allow the command.
     #[error("permission denied: {0}")]
     Denied(String),
 }

@@ -10,9 +10,8 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 
-/// The versions of the protocol that this program speaks. Commit `9568bec` has only version 1. Version 2 (commit
-/// `275cc30`) adds locks, version 3 the failure detector, and version 4 the store's requests for etcd's options.
-pub const VERSIONS: RangeInclusive<u16> = 1..=4;
+/// The versions of the protocol that this program speaks.
+pub const VERSIONS: RangeInclusive<u16> = 4..=4;
 
 /// The first frame of the side that connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +29,7 @@ pub struct Hello {
     /// Whether a client asks for the room that is reserved for operators and members. It is sent only if it is true.
     #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_operator: bool,
-    /// The credentials of a peer. Earlier releases neither send nor read them.
+    /// The credentials of a peer, without which it is refused. A client has none.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub(super) credentials: Option<Box<Credentials>>,
 }
@@ -57,23 +56,15 @@ pub struct Welcome {
     pub cluster: ClusterId,
     /// The addresses of the other members, as far as the node knows them.
     pub addresses: Vec<String>,
-    /// The node's consensus protocol. A program that has only Raft does not send it.
-    #[serde(skip_deserializing, default = "unnamed")]
+    /// The node's consensus protocol.
     pub protocol: String,
 }
 
 impl Hello {
-    /// Returns the first frame of this version.
+    /// Returns the first frame of this version. A peer gets the credentials of a node without a data directory.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
-        Self {
-            magic: MAGIC,
-            versions: VERSIONS,
-            cluster,
-            peer,
-            protocol: unnamed(),
-            is_operator: false,
-            credentials: None,
-        }
+        let credentials = peer.is_some().then(Box::default);
+        Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed(), is_operator: false, credentials }
     }
 
     pub(crate) fn of_client(cluster: Option<ClusterId>, is_operator: bool) -> Self {
@@ -91,7 +82,8 @@ impl Hello {
         let frame = read_frame(reader).await?;
         let (mut hello, mut rest) = take::<Self>(&frame)?;
         if hello.magic == MAGIC_WITH_PROTOCOL {
-            (hello.protocol, rest) = take_protocol(rest)?;
+            (hello.protocol, rest) = take(rest)?;
+            check_protocol_name(&hello.protocol)?;
         } else if hello.peer.is_none() {
             hello.is_operator = rest.first() == Some(&1);
         }
@@ -130,9 +122,14 @@ impl Hello {
         if ![MAGIC, MAGIC_WITH_PROTOCOL].contains(&self.magic) {
             return Err("this is not the protocol of proofmark".to_owned());
         }
-        if !self.versions.contains(&version) || !VERSIONS.contains(&version) {
-            let (first, last) = VERSIONS.into_inner();
-            return Err(format!("node {node} speaks only versions {first} to {last} of the protocol"));
+        if version < *VERSIONS.start() {
+            let sender = self.peer.as_ref().map_or("the client".to_owned(), |peer| format!("node {}", peer.from));
+            return Err(format!(
+                "{sender} speaks only version {version} of the protocol, which node {node} does not; {UPGRADE_PATH}"
+            ));
+        }
+        if !self.versions.contains(&version) {
+            return Err(format!("node {node} speaks no later version of the protocol than {version}; upgrade it"));
         }
         match (self.cluster, &self.peer) {
             (_, Some(Peer { from, .. })) if self.protocol != protocol => Err(format!(
@@ -145,6 +142,9 @@ impl Hello {
             (None, Some(_)) => Err("a node must name its cluster".to_owned()),
             (_, Some(Peer { to, .. })) if *to != node => Err(format!("this is node {node}, not node {to}")),
             (_, Some(Peer { from, .. })) if *from == node => Err(format!("two nodes have the ID {node}")),
+            (_, Some(Peer { from, .. })) if self.credentials.is_none() => Err(format!(
+                "node {from} sends no credentials, so its release is too old for node {node}; {UPGRADE_PATH}"
+            )),
             _ => Ok(version),
         }
     }
@@ -153,10 +153,11 @@ impl Hello {
 impl Welcome {
     /// Reads a node's answer, which may be the reason for a rejection.
     async fn read(reader: &mut Reader) -> io::Result<Result<Self, String>> {
-        Ok(match take(&read_frame(reader).await?)? {
-            (Ok(welcome), rest @ [_, ..]) => Ok(Self { protocol: take_protocol(rest)?.0, ..welcome }),
-            (answer, _) => answer,
-        })
+        let (answer, _) = take::<Result<Self, String>>(&read_frame(reader).await?)?;
+        if let Ok(welcome) = &answer {
+            check_protocol_name(&welcome.protocol)?;
+        }
+        Ok(answer)
     }
 }
 
@@ -170,9 +171,11 @@ fn take<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
 }
 
 /// The name appears in logs and on terminals.
-fn take_protocol(bytes: &[u8]) -> io::Result<(String, &[u8])> {
-    let name = Some(take::<String>(bytes)?).filter(|(name, _)| !name.contains(char::is_control));
-    name.ok_or_else(|| invalid("malformed handshake: the name of the protocol has a control character"))
+fn check_protocol_name(name: &str) -> io::Result<()> {
+    if name.contains(char::is_control) {
+        return Err(invalid("malformed handshake: the name of the protocol has a control character"));
+    }
+    Ok(())
 }
 
 fn unnamed() -> String {
@@ -184,6 +187,8 @@ fn is_unnamed(protocol: &str) -> bool {
 }
 
 const MAGIC: [u8; 4] = *b"PMRK";
-/// A program that has only Raft would ignore the name of a protocol, and misread the messages. It rejects this instead.
+/// The first bytes of a peer that does not run Raft. The name of its protocol follows the public fields.
 const MAGIC_WITH_PROTOCOL: [u8; 4] = *b"PMRP";
 const FRAME_BYTES: usize = 64 << 10;
+/// The advice for a peer or a client that is too old.
+const UPGRADE_PATH: &str = "upgrade all nodes and clients to release f92a1dbb first, and then to this one";

@@ -1,6 +1,6 @@
 //! The network, as a driver sees it.
 
-use super::{Handle, VERSIONS};
+use super::Handle;
 use crate::failure_detector;
 use crate::replicated::Service;
 use proofmark_core::NodeId;
@@ -34,16 +34,6 @@ pub trait Network<S: Service>: Send {
     fn ping(&self, node: NodeId) -> Option<Ping> {
         let _ = node;
         Some(Ping::default())
-    }
-
-    /// Returns the latest version of the protocol that this node shares with all peers that it has heard from lately.
-    fn version(&self) -> u16 {
-        *VERSIONS.end()
-    }
-
-    /// Returns the version that this node shares with a peer, or `None` if it has not heard from it lately.
-    fn peer_version(&self, node: NodeId) -> Option<u16> {
-        self.ping(node).map(|_| self.version())
     }
 
     /// Returns the peers with slow links, and the time for which those have delayed messages since the last call.

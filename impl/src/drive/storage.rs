@@ -184,7 +184,7 @@ pub(super) fn write_checkpoint<R: Part>(
     })
 }
 
-/// Raft keeps version 1, so that programs without other protocols can read its directories, and only those.
+/// Returns the start of a checkpoint. That of Raft has no name of a protocol.
 fn encode_header(Identity { cluster, node, founders, protocol }: &Identity) -> Vec<u8> {
     let mut bytes = Vec::new();
     if protocol == UNNAMED_PROTOCOL {

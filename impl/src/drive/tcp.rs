@@ -4,7 +4,7 @@ use super::admission::Admission;
 use super::host::Listener;
 use super::progress::{Receipt, Transfers};
 use super::wire::{Reader, Wire};
-use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, VERSIONS, accept};
+use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
 use crate::replicated::Service;
 use crate::{Planted, failure_detector};
 use parking_lot::Mutex;
@@ -70,8 +70,6 @@ pub(super) struct Heard {
     pub(super) at: Instant,
     pub(super) address: String,
     pub(super) ping: Ping,
-    /// The version of its connection.
-    pub(super) version: u16,
 }
 
 /// A frame between peers.
@@ -79,9 +77,8 @@ pub(super) struct Heard {
 pub(super) enum Frame<M> {
     Message(M),
     Ping(Ping),
-    /// Since version 3.
     Probe(failure_detector::Message),
-    /// Asks for [`Receipt::Delivered`]. It goes only to a peer that has sent such a receipt on this connection.
+    /// Asks for [`Receipt::Delivered`].
     Marker,
 }
 
@@ -95,8 +92,8 @@ struct Link<M> {
 /// The state of the frame that follows a retransmission.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Marker {
-    /// There is no connection, or the peer is of an earlier release.
-    Unsupported,
+    /// There is no connection, or its first receipt has not arrived.
+    Disconnected,
     InFlight,
     Delivered,
 }
@@ -154,8 +151,7 @@ impl<S: Service> Network<S> for Tcp<S> {
     }
 
     fn send_probe(&mut self, to: NodeId, message: failure_detector::Message) {
-        let can_read = self.shared.heard.lock().get(&to).is_some_and(|heard| heard.version >= PROBES_VERSION);
-        if let Some(link) = self.links.get(&to).filter(|_| can_read) {
+        if let Some(link) = self.links.get(&to) {
             let _ = link.queue.try_send(Frame::Probe(message));
         }
     }
@@ -182,7 +178,7 @@ impl<S: Service> Network<S> for Tcp<S> {
             let link = self.links.entry(peer).or_insert_with(|| {
                 let (queue, frames) = mpsc::channel(QUEUE);
                 let span = tracing::info_span!("peer", id = peer.0, address);
-                let marker = Arc::new(Mutex::new(Marker::Unsupported));
+                let marker = Arc::new(Mutex::new(Marker::Disconnected));
                 let task = keep_connected(self.shared.clone(), peer, address.clone(), frames, marker.clone());
                 self.tasks.spawn(task.instrument(span));
                 Link { address, queue, marker }
@@ -199,14 +195,6 @@ impl<S: Service> Network<S> for Tcp<S> {
         self.shared.heard.lock().get(&node).filter(|heard| heard.at.elapsed() < DOWN).map(|heard| heard.ping)
     }
 
-    fn version(&self) -> u16 {
-        self.shared.heard.lock().values().map(|heard| heard.version).fold(*VERSIONS.end(), u16::min)
-    }
-
-    fn peer_version(&self, node: NodeId) -> Option<u16> {
-        self.shared.heard.lock().get(&node).map(|heard| heard.version)
-    }
-
     fn take_delay(&mut self) -> Option<(BTreeSet<NodeId>, Duration)> {
         self.shared.transfers.lock().take_delay()
     }
@@ -217,7 +205,6 @@ impl<S: Service> Network<S> for Tcp<S> {
 
     fn mark_retransmission(&mut self, to: NodeId) {
         let Some(link) = self.links.get(&to) else { return };
-        // While this is locked, the connection cannot be replaced by one to an earlier release.
         let mut marker = link.marker.lock();
         if *marker == Marker::Delivered && link.queue.try_send(Frame::Marker).is_ok() {
             *marker = Marker::InFlight;
@@ -260,7 +247,7 @@ async fn keep_connected<M: Part>(
                     result = writer.forward(&mut frames) => result,
                     result = read_receipts(reader, &shared, to, &marker, &has_progress) => result,
                 };
-                *marker.lock() = Marker::Unsupported;
+                *marker.lock() = Marker::Disconnected;
                 let Err(error) = result else { return };
                 mutate!(shared.options, NoReconnect => return);
                 error
@@ -305,8 +292,6 @@ async fn read_receipts(
 }
 
 const RECEIPT_BYTES: usize = 64;
-/// The first version with a failure detector.
-const PROBES_VERSION: u16 = 3;
 /// The number of frames that can wait for a peer.
 const QUEUE: usize = 1_024;
 /// The time without a ping after which a peer seems to be down.

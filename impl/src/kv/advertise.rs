@@ -16,18 +16,12 @@ pub(super) async fn advertise(client: Client, id: NodeId, url: Option<String>) {
     }
 }
 
-/// Writes only if something changes, since the first write keeps the cluster from going back to an earlier version.
+/// Writes only if something changes, so that most starts add no entry to the log.
 async fn try_advertise(client: &Client, id: NodeId, url: Option<&String>) -> Result<(), ClientError> {
-    // The leader may run an earlier version, so this node catches up and reads its own state.
-    let committed = client.member_list().await?.log.commit_index;
-    while client.status().await?.log.commit_index < committed {
-        tokio::time::sleep(CATCH_UP).await;
-    }
-    match client.call(Request::ClientUrls { serializable: true }).await? {
+    match client.call(Request::ClientUrls { serializable: false }).await? {
         Response::ClientUrls(urls) if urls.get(&id) == url => Ok(()),
         _ => client.call(Request::SetClientUrl { id, url: url.cloned() }).await.map(drop),
     }
 }
 
-const CATCH_UP: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_millis(500);

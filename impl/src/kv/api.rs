@@ -83,9 +83,9 @@ pub enum Request {
     SessionOpen,
     /// Close a session.
     SessionClose(u64),
-    /// A request to the lock service, since version 2. It needs no session of the store.
+    /// A request to the lock service. It needs no session of the store.
     Lock(service::Request),
-    /// Compare, read and write keys atomically, with all of etcd's options. This and all later requests need version 4.
+    /// Compare, read and write keys atomically, with all of etcd's options.
     Transact(Transaction),
     /// Create a lease with an identifier that the client has chosen.
     LeaseGrantId {
@@ -192,7 +192,7 @@ pub enum Rejection {
     /// The node does not have the snapshot.
     #[error("the transfer of the snapshot was interrupted; try again")]
     SnapshotNotFound,
-    /// Another lease has the identifier. This and all later reasons answer only requests of version 4.
+    /// Another lease has the identifier.
     #[error("lease {0} already exists")]
     LeaseExists(u64),
     /// A put should keep the value or the lease of a key that does not exist.
@@ -201,7 +201,8 @@ pub enum Rejection {
     /// The request would examine or return too many keys at once.
     #[error("the request would examine more than 100,000 keys or 32 MiB; use smaller ranges, or a limit")]
     AnswerTooLarge,
-    /// The cluster has not used version 4 yet, and this member is down or runs an earlier version.
+    /// The cluster has never taken a write of version 4 of the protocol, such as `Transact`, and this member is down.
+    /// Only a leader of release `f92a1dbb` gives this reason, so it can occur during an upgrade.
     #[error("the request needs version 4 of the protocol, but node {0} is down or runs an earlier version")]
     NotUpgraded(NodeId),
     /// A transaction over several shards has aborted for this reason. Only a cluster with shards gives it.
@@ -473,21 +474,6 @@ impl Request {
         }
     }
 
-    /// Returns the first version of the protocol that has the request.
-    pub(super) fn version(&self) -> u16 {
-        match self {
-            Self::Lock(_) => LOCKS_VERSION,
-            Self::Transact(_)
-            | Self::LeaseGrantId { .. }
-            | Self::LeaseDetails { .. }
-            | Self::LeaseList
-            | Self::WatchWithPrevious(_)
-            | Self::SetClientUrl { .. }
-            | Self::ClientUrls { .. } => TRANSACT_VERSION,
-            _ => 1,
-        }
-    }
-
     /// Returns whether any node answers the request from its own state.
     pub(super) fn is_serializable(&self) -> bool {
         match self {
@@ -559,11 +545,7 @@ impl Event {
     }
 }
 
-/// The first version of the protocol that has the lock service.
-pub(super) const LOCKS_VERSION: u16 = 2;
-/// The first version that has `Transact` and the requests after it.
-pub(super) const TRANSACT_VERSION: u16 = 4;
-/// The number of keys or leases that a request of version 4 may examine. It limits the time of a step.
+/// The number of keys or leases that a request may examine for a whole answer. It limits the time of a step.
 pub(super) const ANSWER_KEYS: u64 = 100_000;
 /// The bytes of keys and values that it may compare, keep or return.
 pub(super) const ANSWER_BYTES: u64 = 32 << 20;

@@ -81,8 +81,7 @@ impl Backup {
             return Err(damaged());
         }
         store.history = History::after(store.revision());
-        store.tail.uses_version_4 = version == VERSION_WITH_CHOSEN_IDS;
-        if version >= VERSION_WITH_LOCKS {
+        if version > VERSION_WITHOUT_LOCKS {
             store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
         }
         Ok(Self {
@@ -242,32 +241,19 @@ pub(super) fn warn_if_over_quota(name: impl Display, store: &Store, quota: u64) 
     }
 }
 
-/// Returns the earliest version of the file that can hold a store.
-fn version_for(store: &Store) -> u8 {
-    if store.leases.has_future_id() {
-        VERSION_WITH_CHOSEN_IDS
-    } else if store.locks().is_unused() {
-        VERSION
-    } else {
-        VERSION_WITH_LOCKS
-    }
-}
-
 /// Returns the version of a snapshot file, and the bytes after it.
 fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
     match file.strip_prefix(MAGIC).ok_or("this is not a snapshot of the store")?.split_first().ok_or(DAMAGED)? {
-        (&version @ VERSION..=VERSION_WITH_SHARDS, rest) => Ok((version, rest)),
+        (&version @ VERSION_WITHOUT_LOCKS..=VERSION_WITH_SHARDS, rest) => Ok((version, rest)),
         (version, _) => Err(format!("the snapshot has version {version}, but this program reads versions 1 to 4")),
     }
 }
 
 const MAGIC: &[u8; 8] = b"PMKVSNAP";
-/// Commit `9568bec` reads and writes only this version.
-const VERSION: u8 = 1;
-const VERSION_WITH_LOCKS: u8 = 2;
-/// It has the same contents as version 2. Commit `23e537b` must refuse it, since it would grant a lease whose
-/// identifier a client has already chosen.
-const VERSION_WITH_CHOSEN_IDS: u8 = 3;
+/// Files of this version are only read. They end after the leases.
+const VERSION_WITHOUT_LOCKS: u8 = 1;
+/// The version that a store without shards writes. Files of version 2 have the same layout.
+const VERSION: u8 = 3;
 /// Only a sharded store writes it, with another layout.
 const VERSION_WITH_SHARDS: u8 = 4;
 /// The first bytes of a file, which have its revision and its number of keys.
@@ -350,14 +336,13 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_that_an_earlier_program_would_grant_again_needs_version_3() {
-        for (id, version) in [(1, 1), (2, 3)] {
+    fn a_file_has_version_3_and_keeps_a_chosen_lease() {
+        for id in [1, 2] {
             let mut store = Store::default();
             execute(&mut store, Request::LeaseGrantId { id, ttl_ms: 1_000 });
             let file = encode(&store);
-            let restored = Backup::read(&file).unwrap().store;
-            assert_eq!((file[8], restored.tail.uses_version_4), (version, version == 3));
-            assert_eq!(restored.leases, store.leases);
+            assert_eq!(file[8], 3);
+            assert_eq!(Backup::read(&file).unwrap().store.leases, store.leases);
         }
     }
 
@@ -389,7 +374,7 @@ mod tests {
 
     #[test]
     fn a_file_whose_revision_would_overflow_is_refused() {
-        let of_one_group = postcard::to_allocvec(&(MAGIC, VERSION, u64::MAX, [0_u8; 5])).unwrap();
+        let of_one_group = postcard::to_allocvec(&(MAGIC, VERSION_WITHOUT_LOCKS, u64::MAX, [0_u8; 5])).unwrap();
         let totals = (u64::MAX.to_le_bytes(), 0_u64.to_le_bytes());
         let of_one_shard =
             postcard::to_allocvec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1], u64::MAX, [0_u8; 2], totals)).unwrap();

@@ -54,12 +54,6 @@ pub enum Bug {
     DownloadReadsLiveStore,
     /// A checkpoint has the last clone of the store, but the index of the last applied entry.
     CheckpointOfEarlierClone,
-    /// The leader begins to use version 4 while a member is down.
-    UpgradeIgnoresDownMember,
-    /// The leader checks the versions of the members before each write of version 4, not only before the first.
-    UpgradeCheckedAgain,
-    /// A new leader refuses version 4 before it has applied the entries that may have used it.
-    UpgradeJudgedEarly,
     /// A node forwards the writes of its own client without their sessions.
     ForwardsWithoutSession,
     /// The time without a quorum counts against the leases.

@@ -186,7 +186,7 @@ impl Client {
         call!(self, Request::Txn(request), Response::Txn(response) => response)
     }
 
-    /// Executes a transaction with all of etcd's options. All members need version 4 of the protocol.
+    /// Executes a transaction with all of etcd's options.
     pub async fn transact(&self, transaction: Transaction) -> Result<TransactionResult> {
         call!(self, Request::Transact(transaction), Response::Transact(result) => result)
     }

@@ -286,7 +286,7 @@ impl<'de> Deserialize<'de> for History {
         let Stored::<Vec<Event>> { events, oldest, .. } = Stored::deserialize(deserializer)?;
         let oldest_with_previous = events.last().map_or(0, |last| last.kv().mod_revision.saturating_add(1));
         let mut history = Self { oldest, oldest_with_previous, ..Self::default() };
-        // Earlier versions kept a part of the last compacted revision, which no watch could read.
+        // A stored snapshot may have a part of the last compacted revision, which no watch can read.
         let mut events = events.into_iter().filter(|event| event.kv().mod_revision >= oldest).peekable();
         while let Some(event) = events.next() {
             let revision = event.kv().mod_revision;

@@ -119,11 +119,6 @@ impl Leases {
         self.by_renewal.iter_from(&(renewal + 1)).map(|(renewal, id)| (*renewal, self.by_id[id].ttl_ms))
     }
 
-    /// Returns whether a client has chosen an identifier that is the number of a future grant.
-    pub(super) fn has_future_id(&self) -> bool {
-        self.by_id.iter().next_back().is_some_and(|(id, _)| *id > self.renewals)
-    }
-
     /// Returns the number of keys of a lease, which may include deleted ones.
     pub(super) fn most_keys(&self, id: u64) -> usize {
         self.by_id.get(&id).map_or(0, |lease| lease.keys.len())

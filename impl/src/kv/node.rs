@@ -7,7 +7,6 @@ mod leases;
 mod locks;
 mod metrics;
 mod status;
-mod versions;
 
 use super::backup::Downloads;
 use super::expiry::Expiry;
@@ -18,7 +17,6 @@ use super::{
     WatchRequest,
 };
 use crate::Planted;
-use crate::drive::VERSIONS;
 use crate::locks::service::{self, Master};
 use crate::replicated::{
     self, Fingerprint, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, SessionCommand, SessionOutput,
@@ -73,10 +71,6 @@ pub struct Node<L> {
     master_settled: Time,
     /// The last index at the node's election, until that entry is applied.
     inherited_index: Option<u64>,
-    /// The latest version of the protocol that it shares with its peers.
-    version: u16,
-    /// The versions of the peers that are up. Without a driver that reports them, all have `version`.
-    peer_versions: Option<BTreeMap<NodeId, u16>>,
     /// The time since 1970 at which the node's own time began, or zero if its driver has not told it.
     epoch: Duration,
     planted: Planted<Bug>,
@@ -215,14 +209,6 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
         self.is_disk_full = is_full;
     }
 
-    fn set_version(&mut self, version: u16) {
-        self.version = version;
-    }
-
-    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
-        self.peer_versions = Some(versions.clone());
-    }
-
     fn gauges(&self) -> Vec<(&'static str, u64)> {
         self.read_gauges()
     }
@@ -288,8 +274,6 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             master: None,
             master_settled: Time::default(),
             inherited_index: None,
-            version: *VERSIONS.end(),
-            peer_versions: None,
             epoch: Duration::ZERO,
             planted: config.planted,
             planted_in_locks: config.planted_in_locks,
@@ -320,11 +304,6 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
             Request::Lock(request) if let Some(refusal) = self.refuse_before_floor(id, request) => refusal,
-            Request::Lock(request) if self.leads && self.is_too_early_for(request) => {
-                let problem = "a member runs a version without locks; upgrade all members first";
-                done(Err(Rejection::Members(problem.to_owned())))
-            }
-            request if let Some(refusal) = self.refuse_before_upgrade(id, request) => refusal,
             _ => {
                 mutate!(self, AckBeforeQuorum => id = self.acknowledge_early(id, &call.request, effects));
                 mutate!(self, GrantsBeforeQuorum => id = self.grant_early(id, &call.request, effects));

@@ -358,7 +358,7 @@ impl ServeOptions {
         for (id, address) in &self.network.addresses {
             hasher.update(format!("{id}={},", address.to_lowercase()).as_bytes());
         }
-        // Founders of a Raft cluster must agree with programs that have no other protocol.
+        // The ID is stored and compared at each start, and that of a Raft cluster does not include the protocol.
         if self.protocol_name() != Protocol::Raft.name() {
             hasher.update(self.protocol_name().as_bytes());
         }
@@ -368,7 +368,7 @@ impl ServeOptions {
     fn check_owner(&self, Identity { cluster, node, .. }: &Identity) -> Result<(), String> {
         let fits = match &self.start {
             Start::New => true,
-            // Commit `d6af6282` and earlier ones have used the checksum as the fingerprint.
+            // Directories that were restored by `d6af6282` or before it have the file's checksum as the fingerprint.
             Start::Restore(backup) if *cluster == self.cluster_of_founders(backup.checksum) => true,
             _ => *cluster == self.cluster(),
         };
@@ -385,7 +385,7 @@ impl ServeOptions {
     /// that joins also learns the number of shards.
     ///
     /// The driver refuses a new directory at every handshake, but only if it knew the old one. This check also covers
-    /// directories of earlier releases and removed members, and fails before the directory is written.
+    /// directories without an ID and removed members, and fails before the directory is written.
     async fn check_first_start(&mut self) -> Result<(), String> {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);

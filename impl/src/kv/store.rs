@@ -13,8 +13,8 @@ use super::size::{ITEM_BYTES, Page, Size};
 use super::tail::Tail;
 use super::{
     ANSWER_BYTES, Bug, DeleteRangeResponse, KeyRange, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
-    Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TRANSACT_VERSION, TxnRequest, TxnResponse,
-    WatchRequest, WatchResponse,
+    Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TxnRequest, TxnResponse, WatchRequest,
+    WatchResponse,
 };
 use crate::Planted;
 use crate::locks::service::{self, Locks};
@@ -225,9 +225,9 @@ impl Store {
     }
 
     fn watch(&self, watch: &WatchRequest, with_previous: bool) -> Result<(WatchResponse, Previous), Rejection> {
-        // A huge answer pauses the node. It is given only where earlier versions gave it too.
-        let is_as_before = !with_previous && self.limits.quota_bytes <= FORMER_QUOTA_BYTES;
-        let revision_bytes = if is_as_before { FORMER_QUOTA_BYTES + ANSWER_BYTES } else { ANSWER_BYTES };
+        // A huge answer pauses the node, so it is given only where the quota limits it.
+        let allows_any_deletion = !with_previous && self.limits.quota_bytes <= WATCHABLE_QUOTA_BYTES;
+        let revision_bytes = if allows_any_deletion { WATCHABLE_QUOTA_BYTES + ANSWER_BYTES } else { ANSWER_BYTES };
         self.history.watch(watch, with_previous, self.revision(), revision_bytes)
     }
 
@@ -262,7 +262,6 @@ impl Store {
     fn execute(&mut self, request: &Request) -> Outcome {
         let next = self.revision() + 1;
         let done = |()| Response::Done;
-        self.tail.uses_version_4 |= request.version() == TRANSACT_VERSION;
         match request {
             Request::Put(put) => {
                 self.check_puts([put].into_iter())?;
@@ -418,6 +417,6 @@ pub(super) fn puts(ops: &[RequestOp]) -> impl Iterator<Item = &PutRequest> + Clo
     ops.iter().filter_map(|op| if let RequestOp::Put(put) = op { Some(put) } else { None })
 }
 
-/// The greatest quota of commit `23e537b`. The events of a deletion take less than a third of the bytes that they
-/// count, so those of such a store fit into the 256 MiB that a client accepts.
-const FORMER_QUOTA_BYTES: u64 = 512 << 20;
+/// The greatest quota at which a watch gets the events of any deletion. Those take less than a third of the bytes that
+/// they count, so they fit into the 256 MiB that a client accepts.
+const WATCHABLE_QUOTA_BYTES: u64 = 512 << 20;

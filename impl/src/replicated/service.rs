@@ -151,17 +151,6 @@ pub trait Service:
         let _ = is_full;
     }
 
-    /// Learns the latest version of the protocol that it shares with all peers that are up. It must not begin to use
-    /// features of later ones.
-    fn set_version(&mut self, version: u16) {
-        let _ = version;
-    }
-
-    /// Learns the version that it shares with each member that is up.
-    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
-        let _ = versions;
-    }
-
     /// Returns the names and values of gauges for operators. The driver publishes them ten times a second.
     fn gauges(&self) -> Vec<(&'static str, u64)> {
         Vec::new()

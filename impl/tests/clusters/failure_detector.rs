@@ -210,7 +210,7 @@ fn any_input_is_taken() {
     }
 }
 
-/// Version 3 of the store's protocol has these bytes.
+/// The store's protocol has these bytes.
 #[test]
 fn messages_keep_their_bytes() {
     let id = ProbeId { origin: NodeId(1), target: NodeId(2), number: 3 };

@@ -25,7 +25,7 @@ impl Caller {
 
     pub(super) async fn put(&self, put: Put) -> Result<Bytes> {
         let op = put.op()?;
-        // The first version of the protocol is enough for a plain put, so it works during an upgrade.
+        // A plain put needs no transaction, and has a smaller entry in the log without one.
         let result = if let (Some(value), Some(lease), false) = (&op.value, op.lease, op.prev_kv) {
             let request = Request::Put(PutRequest { key: op.key, value: value.clone(), lease });
             let Response::Put { revision } = self.call(request).await? else { return Err(wrong_response()) };

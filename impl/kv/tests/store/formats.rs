@@ -1,8 +1,7 @@
-//! The frozen formats. Never change the files in `tests/version-*`, `tests/paxos-1` or `tests/restored` to make a test
+//! The bytes of requests, answers, messages and records. Never change the files in `tests/data/store` to make a test
 //! pass.
 
-use crate::cluster::{Cluster, Node, address, patient};
-use crate::restore::sequencer_at;
+use crate::stored::sample;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Hello, Peer, Refusal};
 use proofmark_impl::kv::*;
@@ -10,24 +9,13 @@ use proofmark_impl::locks::service as locks;
 use proofmark_impl::paxos;
 use proofmark_impl::raft::{self, Message, Payload, Stamp};
 use proofmark_impl::replicated::StateMachine;
-use proofmark_impl::wal::testing::SimulatedDisk;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
 
-fn frozen(protocol: Protocol, name: &str) -> PathBuf {
-    let directory = match protocol {
-        Protocol::Raft => "tests/version-1",
-        Protocol::Paxos => "tests/paxos-1",
-    };
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join(name)
-}
-
-/// Returns a disk whose directory `/data` has the files of a real one.
-fn disk_with(directory: &Path) -> SimulatedDisk {
-    let files = fs::read_dir(directory).unwrap().map(Result::unwrap);
-    let files = files.map(|file| (Path::new("/data").join(file.file_name()), fs::read(file.path()).unwrap())).collect();
-    SimulatedDisk::from_files(0, files)
+/// Returns the values in a file of `tests/data/store/wire`. Each line has the bytes of one, as in `[0a, ff]`.
+pub(crate) fn stored_values(name: &str) -> Vec<Vec<u8>> {
+    let text = fs::read_to_string(sample("wire").join(name)).unwrap();
+    let byte = |digits| u8::from_str_radix(digits, 16).unwrap();
+    text.lines().map(|line| line.trim_matches(['[', ']']).split(", ").map(byte).collect()).collect()
 }
 
 /// Returns a request of each kind.
@@ -118,33 +106,27 @@ fn requests_answers_and_messages_keep_their_bytes() {
     }
     let refusals = [Refusal::Busy, Refusal::NotLeader(None), Refusal::NoSpace, Refusal::Unknown];
     values.extend(refusals.iter().map(postcard::to_allocvec).chain(messages().iter().map(postcard::to_allocvec)));
-    let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
-    assert_eq!(lines, fs::read_to_string(frozen(Protocol::Raft, "wire.txt")).unwrap().lines().collect::<Vec<_>>());
+    assert_eq!(values.into_iter().map(Result::unwrap).collect::<Vec<_>>(), stored_values("version-1.txt"));
 }
 
 #[test]
-fn requests_commands_and_the_state_of_locks_keep_their_bytes() {
-    let (mut store, mut values) = (Store::default(), Vec::new());
+fn requests_and_commands_of_locks_keep_their_bytes_and_their_state_is_read() {
+    let mut store = Store::default();
+    let mut stored = stored_values("version-2.txt").into_iter();
     for request in lock_requests() {
         let outcome = store.apply(&Command::Client(request.clone().into()));
-        values.extend([postcard::to_allocvec(&request), postcard::to_allocvec(&outcome)]);
+        assert_eq!(postcard::to_allocvec(&request).ok(), stored.next(), "{request:?}");
+        assert_eq!(postcard::to_allocvec(&outcome).ok(), stored.next(), "{outcome:?}");
     }
     for command in [locks::Command::Checkpoint { countdown: 2, left_ms: 7 }, locks::Command::Expire(4)] {
         let command = Command::Lock(command);
         store.apply(&command).unwrap();
-        values.extend([postcard::to_allocvec(&command), postcard::to_allocvec(&store)]);
+        assert_eq!(postcard::to_allocvec(&command).ok(), stored.next(), "{command:?}");
+        for state in [stored.next().unwrap(), postcard::to_allocvec(&store).unwrap()] {
+            assert_eq!(postcard::from_bytes::<Store>(&state).unwrap(), store);
+        }
     }
-    assert_eq!(postcard::from_bytes(values.last().unwrap().as_ref().unwrap()), Ok(store));
-    let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
-    let frozen = fs::read_to_string(frozen(Protocol::Raft, "../version-2/wire.txt")).unwrap();
-    assert_eq!(lines, frozen.lines().collect::<Vec<_>>());
-}
-
-#[tokio::test]
-async fn a_snapshot_with_locks_still_opens() {
-    let backup = Backup::read(&fs::read(frozen(Protocol::Raft, "../version-2/snapshot")).unwrap()).unwrap();
-    let cluster = Cluster::start(Protocol::Raft, 1, |options| options.start = Start::Restore(backup.clone()));
-    assert_eq!(crate::locks::view_with(&cluster, "lock", |_| true).await.data, "data");
+    assert_eq!(stored.next(), None);
 }
 
 #[test]
@@ -178,66 +160,14 @@ fn messages_and_records_of_paxos_keep_their_bytes() {
         Record::Snapshot(snapshot),
     ];
     let values = messages.iter().map(postcard::to_allocvec).chain(records.iter().map(postcard::to_allocvec));
-    let lines: Vec<_> = values.map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
-    assert_eq!(lines, fs::read_to_string(frozen(Protocol::Paxos, "wire.txt")).unwrap().lines().collect::<Vec<_>>());
+    assert_eq!(values.map(Result::unwrap).collect::<Vec<_>>(), stored_values("paxos.txt"));
 }
 
 #[test]
 fn the_handshakes_of_peers_keep_their_bytes() {
     let peer = Peer { from: NodeId(2), to: NodeId(3), address: "a:1".to_owned(), incarnation: Some(4) };
-    let mut hello = Hello::new(Some(ClusterId(7)), Some(peer));
-    hello.versions = 1..=1;
+    let hello = Hello::new(Some(ClusterId(7)), Some(peer));
     let bytes = |protocol: Protocol| postcard::to_allocvec(&hello.clone().with_protocol(protocol.name())).unwrap();
-    assert_eq!(bytes(Protocol::Raft), b"PMRK\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04");
-    assert_eq!(bytes(Protocol::Paxos), b"PMRP\x01\x01\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos");
-}
-
-with_each_protocol!(a_data_directory_and_a_snapshot_still_open);
-async fn a_data_directory_and_a_snapshot_still_open(protocol: Protocol) {
-    let restore = Start::Restore(Backup::read(&fs::read(frozen(Protocol::Raft, "snapshot")).unwrap()).unwrap());
-    for (disk, start) in [(disk_with(&frozen(protocol, "node-1")), Start::New), (SimulatedDisk::new(0), restore)] {
-        let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
-        options.protocol = matches!(start, Start::Restore(_)).then_some(protocol);
-        (options.start, options.wal.segment_bytes) = (start, 4_096);
-        let node = Node::start(options, disk);
-        let client = Client::new([node.address()], patient());
-        let all = client.range(KeyRange::prefix("").into()).await.unwrap();
-        let keys: Vec<_> = all.kvs.iter().map(|kv| (&kv.key[..], kv.version, kv.lease)).collect();
-        assert_eq!((all.revision, keys), (42, vec![(&b"counter"[..], 40, 0), (b"leased", 1, 1)]));
-        assert_eq!(client.protocol().unwrap(), protocol.name());
-        assert_eq!(client.lease_keep_alive(1).await, Ok(LeaseResponse { id: 1, ttl_ms: 3_600_000 }));
-    }
-}
-
-with_each_protocol!(a_restored_directory_that_awaits_its_floor_still_gets_one);
-/// The node has restored `version-2/snapshot`, and was stopped before its first election.
-async fn a_restored_directory_that_awaits_its_floor_still_gets_one(protocol: Protocol) {
-    let clock = || UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
-    let before = clock();
-    let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), address())].into(), "/data");
-    options.wal.segment_bytes = 4_096;
-    let node = Node::start(options, disk_with(&frozen(Protocol::Raft, &format!("../restored/{protocol}"))));
-    let sequencer = sequencer_at([node.address()]).await;
-    assert!((before..clock()).contains(&sequencer), "{sequencer} is not the time of the election");
-
-    let client = Client::new([node.address()], patient());
-    let cluster = Cluster { nodes: [(1, node)].into(), client };
-    assert_eq!(crate::locks::view_with(&cluster, "lock", |_| true).await.data, "data");
-    assert_eq!(cluster.client.protocol().unwrap(), protocol.name());
-}
-
-#[test]
-fn a_salvaged_file_still_names_its_missing_shards() {
-    let backup = Backup::read(&fs::read(frozen(Protocol::Raft, "../restored/salvaged")).unwrap()).unwrap();
-    assert_eq!((backup.shards(), backup.missing_shards(), backup.keys()), (Some(8), &[5, 6][..], 7));
-}
-
-#[test]
-fn each_damaged_or_shortened_snapshot_is_refused() {
-    let file = fs::read(frozen(Protocol::Raft, "snapshot")).unwrap();
-    for at in 0..file.len() {
-        let mut damaged = file.clone();
-        damaged[at] ^= 1 << (at % 8);
-        assert!(Backup::read(&damaged).is_err() && Backup::read(&file[..at]).is_err(), "byte {at}");
-    }
+    assert_eq!(bytes(Protocol::Raft), b"PMRK\x04\x04\x01\x07\x01\x02\x03\x03a:1\x01\x04\x01\0\0");
+    assert_eq!(bytes(Protocol::Paxos), b"PMRP\x04\x04\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos\x01\0\0");
 }

@@ -323,14 +323,11 @@ impl Node {
         self.send(&format!("POST /v3/{path}"), "", request.to_string().as_bytes()).await
     }
 
-    /// Returns the answer to a request that must succeed. A new cluster takes a moment to agree on its version.
+    /// Returns the answer to a request that must succeed.
     async fn ok(&self, path: &str, request: Value) -> Value {
-        wait_for(async || {
-            let (status, answer) = self.request(path, request.clone()).await.answer().await;
-            assert!(status == 200 || answer["error"] == "etcdserver: not capable", "{path}: {answer}");
-            (status == 200).then_some(answer)
-        })
-        .await
+        let (status, answer) = self.request(path, request).await.answer().await;
+        assert_eq!(status, 200, "{path}: {answer}");
+        answer
     }
 
     async fn put(&self, key: &str, value: &str) -> u64 {

@@ -59,6 +59,7 @@ mod roles;
 mod settings;
 mod shards;
 mod status;
+mod stored;
 mod tls;
 mod transactions;
 mod upgrade;

@@ -4,12 +4,10 @@ use crate::cluster::{Cluster, Node, address, assert_has, ports, wait_for};
 use crate::operations::{healthy, plan};
 use crate::process::{Shell, suggested};
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{Hello, Identity, Opened, Storage};
+use proofmark_impl::drive::{Identity, Opened, Storage};
 use proofmark_impl::kv::{Protocol, Start};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
 use rustix::process::Signal;
-use tokio::io::AsyncWriteExt;
-use tokio::net::TcpListener;
 
 fn other(protocol: Protocol) -> Protocol {
     *Protocol::ALL.iter().find(|&&other| other != protocol).unwrap()
@@ -89,16 +87,4 @@ async fn an_unknown_protocol_is_refused() {
     for command in [&serve, "kv snapshot save file --from proofmark-data/node-1"] {
         assert_has(&shell.run(command, 2).await, "node-1: unknown protocol `zab`");
     }
-}
-
-#[tokio::test]
-async fn a_node_that_names_no_protocol_runs_raft() {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (at, hello) = (listener.local_addr().unwrap().to_string(), Hello::new(None, None));
-    let answer = async {
-        let (mut stream, _) = listener.accept().await.unwrap();
-        stream.write_all(&[0, 0, 0, 4, 0, 1, 7, 0]).await.unwrap();
-        stream
-    };
-    assert_eq!(tokio::join!(hello.probe(&at, None), answer).0.unwrap().protocol, "raft");
 }

@@ -149,19 +149,19 @@ async fn founders_that_would_begin_in_different_states_form_different_clusters()
     };
 
     // Commit `d6af6282` continues the file's checksum over the addresses. Its directories still start with the file.
-    let released = ClusterId(crc32fast::hash(&[&file[..file.len() - 4], format!("1={at},").as_bytes()].concat()));
+    let by_checksum = ClusterId(crc32fast::hash(&[&file[..file.len() - 4], format!("1={at},").as_bytes()].concat()));
     let disk = Arc::new(SimulatedDisk::new(0));
     let mut wal = options.wal.clone();
     wal.file_system = disk.clone();
     let Ok(Opened::Blank(blank)) = Storage::open(&options.directory, wal) else { panic!("not blank") };
     let founders = options.network.addresses.clone();
-    let identity = Identity { cluster: released, node: NodeId(1), founders, protocol: "raft".to_owned() };
+    let identity = Identity { cluster: by_checksum, node: NodeId(1), founders, protocol: "raft".to_owned() };
     drop(blank.initialize::<u8>(identity, &[]).unwrap());
-    assert_eq!(cluster_of(0, disk.after_power_loss()).await, released);
+    assert_eq!(cluster_of(0, disk.after_power_loss()).await, by_checksum);
 
     let plain = cluster_of(0, SimulatedDisk::new(0)).await;
     let bumped = cluster_of(1, SimulatedDisk::new(0)).await;
-    assert!(plain != released && bumped != released && bumped != plain);
+    assert!(plain != by_checksum && bumped != by_checksum && bumped != plain);
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, address, assert_has, in_time, without_attempt_time
 use crate::process::{Shell, send};
 use crate::tls::{Authority, save, tls};
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{Answer, Connection, Hello, Refusal};
+use proofmark_impl::drive::{Connection, Refusal};
 use proofmark_impl::kv::{
     Call, Client, ClientError, KeyRange, Outcome, Protocol, PutRequest, Rejection, Request, RequestOp, Response, Right,
     Roles, TxnRequest,
@@ -12,8 +12,6 @@ use proofmark_impl::kv::{
 use rustix::process::Signal;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 /// Returns roles in which `a` and `b` each have their own prefix.
 fn roles() -> Roles {
@@ -166,27 +164,6 @@ async fn a_write_takes_effect_once_while_roles_are_turned_on() {
     cluster.leader().await;
     assert_eq!(connect(&authority, "a", &at).await.call(write).await.unwrap(), Ok(Err(Rejection::SessionExpired)));
     assert_eq!(cluster.client.get("a/1").await.unwrap().unwrap().version, 1);
-}
-
-#[tokio::test]
-async fn a_client_of_version_3_gets_a_refusal_that_it_knows() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 1, true);
-    cluster.leader().await;
-    let at = cluster.nodes[&1].address();
-    let socket = Box::new(TcpStream::connect(at).await.unwrap());
-    let (mut stream, _) = tls(&authority.issue("a")).connect(at, socket).await.unwrap();
-    let mut hello = Hello::new(None, None);
-    hello.versions = 1..=3;
-    let mut answer = Vec::new();
-    for frame in [postcard::to_allocvec(&hello), postcard::to_allocvec(&(1, Call::from(Request::Snapshot)))] {
-        let frame = frame.unwrap();
-        stream.write_all(&[&(frame.len() as u32).to_be_bytes(), &frame[..]].concat()).await.unwrap();
-        answer.resize(in_time(stream.read_u32()).await.unwrap() as usize, 0);
-        stream.read_exact(&mut answer).await.unwrap();
-    }
-    let reason = "permission denied: the certificate of a may not administer the cluster".to_owned();
-    assert_eq!(postcard::from_bytes::<(u64, Answer<Outcome>)>(&answer).unwrap().1, Err(Refusal::Invalid(reason)));
 }
 
 #[tokio::test]

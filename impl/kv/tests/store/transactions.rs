@@ -1,12 +1,12 @@
-//! The requests of version 4: their limits, their frozen bytes, and the client in a node's process.
+//! The requests of version 4: their limits, their bytes, and the client in a node's process.
 
 use crate::cluster::{Cluster, wait_until};
+use crate::formats::stored_values;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Refusal;
 use proofmark_impl::kv::*;
 use proofmark_impl::replicated::{Bytes, StateMachine};
 use std::collections::BTreeMap;
-use std::path::Path;
 
 fn put(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Op {
     Op::Put(PutRequest { key: key.into(), value: value.into(), lease: 0 }.into())
@@ -138,9 +138,7 @@ fn requests_answers_and_the_state_keep_their_bytes() {
     values.extend([Rejection::AnswerTooLarge, Rejection::NotUpgraded(NodeId(2))].iter().map(postcard::to_allocvec));
     values.push(postcard::to_allocvec(&store));
     assert_eq!(postcard::from_bytes(values.last().unwrap().as_ref().unwrap()), Ok(store));
-    let lines: Vec<_> = values.into_iter().map(|bytes| format!("{:02x?}", bytes.unwrap())).collect();
-    let frozen = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/version-4/wire.txt"));
-    assert_eq!(lines, frozen.unwrap().lines().collect::<Vec<_>>());
+    assert_eq!(values.into_iter().map(Result::unwrap).collect::<Vec<_>>(), stored_values("version-4.txt"));
 }
 
 with_each_protocol!(the_client_of_any_node_writes_once_and_reads_across_a_failover);

@@ -1,7 +1,8 @@
-//! A cluster of a release is upgraded one node at a time, while clients write.
+//! A cluster of the latest release is upgraded one node at a time, while clients of both programs write.
 
 use crate::cluster::{address, assert_has, patient, wait_for, wait_until};
-use crate::process::{Process, Shell};
+use crate::process::{Process, Shell, suggested};
+use crate::stored::unpack;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::*;
 use proofmark_test_support::{is_deep, skip};
@@ -10,17 +11,30 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 use tokio::process::Command;
 use tokio::task::JoinSet;
+
+/// The release that `.ci/build-released-store` builds.
+const RELEASE: &str = "f92a1dbb";
 
 /// Three processes, each of the release or of this program.
 struct Nodes {
     shell: Shell,
-    released: PathBuf,
-    protocol: Protocol,
+    release: PathBuf,
     addresses: Vec<String>,
+    /// The arguments of each node.
+    lines: BTreeMap<u16, String>,
     processes: BTreeMap<u16, Process>,
     client: Client,
+    /// The number of puts by clients of the release.
+    puts_of_release: u64,
+}
+
+#[derive(Clone, Copy)]
+enum Program {
+    Release,
+    Current,
 }
 
 /// Clients that each put a key of their own again and again, and one new key each time.
@@ -31,78 +45,81 @@ struct Load {
 }
 
 with_each_protocol!(a_rolling_upgrade_loses_nothing);
+/// The cluster takes its first write of version 4 during the upgrade.
 async fn a_rolling_upgrade_loses_nothing(protocol: Protocol) {
-    upgrade(protocol, "23e537b", false).await;
-}
-
-with_each_protocol!(a_rolling_upgrade_loses_nothing_from_d6af6282);
-async fn a_rolling_upgrade_loses_nothing_from_d6af6282(protocol: Protocol) {
-    upgrade(protocol, "d6af6282", true).await;
-}
-
-async fn upgrade(protocol: Protocol, release: &str, has_version_4: bool) {
-    let Some(released) = released_program(release) else { return };
-    let first_use = |old_node| {
-        if has_version_4 { Ok(()) } else { Err(Rejection::NotUpgraded(NodeId(old_node)).into()) }
-    };
-    let mut nodes = Nodes::start(released, protocol).await;
+    let Some(mut nodes) = Nodes::found(&format!("--protocol {protocol}")).await else { return };
     let load = Load::start(&nodes.addresses);
-    load.continues().await;
-    for id in 1..=3 {
-        nodes.stop(id, if id == 2 { Signal::KILL } else { Signal::TERM }).await;
-        load.continues().await;
-        if id == 3 {
-            nodes.expect_first_use(first_use(3)).await;
-        }
-        nodes.run(id, false);
-        nodes.lead(id).await;
-        load.continues().await;
-        if id < 3 {
-            nodes.expect_first_use(first_use(id + 1)).await;
-            // A node of the release can still lead the upgraded ones.
-            nodes.lead(3).await;
-            load.continues().await;
-        }
-        if id == 2 {
-            // A node can go back until a version is used that its release lacks. After 1,024 entries, its log has a
-            // stored commit index, and node 1 knows its directory.
-            for _ in 0..11 {
-                load.continues().await;
-            }
-            for is_released in [true, false] {
-                nodes.stop(2, Signal::TERM).await;
-                nodes.run(2, is_released);
-                nodes.lead(2).await;
-                load.continues().await;
-            }
-        }
-    }
-    nodes.expect_first_use(Ok(())).await;
-    // From now on, a member that is down holds nothing up.
-    nodes.stop(3, Signal::KILL).await;
-    nodes.use_version_4().await.unwrap();
-    nodes.run(3, false);
-    load.continues().await;
+    nodes.check_progress(&load).await;
 
-    let written = load.finish().await;
-    for id in 1..=3 {
-        nodes.lead(id).await;
-        for &(writer, writes) in &written {
-            let latest = nodes.client.get(format!("latest/{writer}")).await.unwrap().unwrap();
-            let all = RangeOp::from(KeyRange::prefix(format!("all/{writer}/")));
-            let results = nodes.client.transact(Op::Range(all).into()).await.unwrap().results;
-            let [OpResult::Keys(all)] = &results[..] else { panic!("{results:?}") };
-            assert_eq!((latest.version, all.count), (writes, writes), "writer {writer} at node {id}");
-        }
+    // A leader of the release refuses that write once it has not heard from a member for five seconds.
+    nodes.stop(1, Signal::TERM).await;
+    tokio::time::sleep(Duration::from_secs(6)).await;
+    nodes.check_progress(&load).await;
+    assert_eq!(nodes.transact().await, Err(Rejection::NotUpgraded(NodeId(1)).into()));
+    nodes.run(1, Program::Current);
+    nodes.lead(1, &load).await;
+    nodes.lead(3, &load).await;
+
+    // A node can go back. After 1,024 entries, its log has a stored commit index.
+    nodes.replace(2, Signal::KILL, Program::Current, &load).await;
+    for _ in 0..11 {
+        load.continues().await;
     }
-    let mut released = nodes.shell.start_with(Command::new(&nodes.released), "kv --timeout 40s get upgraded");
-    assert_eq!(released.exit().await, Some(0), "{}", released.output());
-    assert_has(&released.output(), "yes");
+    nodes.replace(2, Signal::TERM, Program::Release, &load).await;
+    nodes.replace(2, Signal::TERM, Program::Current, &load).await;
+
+    // An upgraded leader takes the write while a member is down, and the release can follow and continue.
+    nodes.stop(3, Signal::TERM).await;
+    nodes.transact().await.unwrap();
+    nodes.run(3, Program::Release);
+    nodes.lead(3, &load).await;
+    nodes.transact().await.unwrap();
+    nodes.replace(3, Signal::TERM, Program::Current, &load).await;
+    nodes.check_writes(load).await;
+}
+
+#[tokio::test]
+async fn a_rolling_upgrade_loses_nothing_with_shards() {
+    let Some(mut nodes) = Nodes::found("--shards 2").await else { return };
+    let load = Load::start(&nodes.addresses);
+    for id in 1..=3 {
+        nodes.replace(id, Signal::TERM, Program::Current, &load).await;
+    }
+    nodes.check_writes(load).await;
+}
+
+/// The directories have stored the address of their node, so the two protocols take turns.
+#[tokio::test]
+async fn a_rolling_upgrade_loses_nothing_of_an_older_directory() {
+    for name in ["23e537b-raft.tgz", "23e537b-paxos.tgz"] {
+        let stored_address = "127.0.0.1:27641".to_owned();
+        let Some(mut nodes) = Nodes::new(vec![stored_address.clone(), address(), address()]) else { return };
+        wait_until(async || std::net::TcpListener::bind(&stored_address).is_ok()).await;
+        unpack(name, nodes.shell.directory.path());
+        nodes.lines.insert(1, format!("serve --id 1 --peers 1={stored_address} --data-dir data"));
+        nodes.run(1, Program::Release);
+        for id in 2..=3 {
+            let added = nodes.run_client(&format!("kv member add {id} {}", nodes.addresses[usize::from(id) - 1])).await;
+            nodes.lines.insert(id, format!("{} --data-dir data", suggested(&added)));
+            nodes.run(id, Program::Release);
+        }
+        nodes.wait_for_members().await;
+        let keys = async |client: &Client| (client.get("colour").await.unwrap(), client.get("leased").await.unwrap());
+        let before = keys(&nodes.client).await;
+        assert!(before.0.is_some() && before.1.is_some());
+
+        let load = Load::start(&nodes.addresses);
+        for id in 1..=3 {
+            nodes.replace(id, Signal::TERM, Program::Current, &load).await;
+            assert_eq!(keys(&nodes.client).await, before);
+        }
+        nodes.check_writes(load).await;
+    }
 }
 
 /// Returns the program of the release, or says why the test does not run.
-fn released_program(release: &str) -> Option<PathBuf> {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../target/released/{release}/proofmark-kv"));
+fn program_of_release() -> Option<PathBuf> {
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../target/released/{RELEASE}/proofmark-kv"));
     if program.exists() {
         return Some(program);
     }
@@ -113,23 +130,42 @@ fn released_program(release: &str) -> Option<PathBuf> {
 }
 
 impl Nodes {
-    async fn start(released: PathBuf, protocol: Protocol) -> Self {
-        let addresses = vec![address(), address(), address()];
-        let (shell, client) = (Shell::new(&addresses), Client::new(&addresses, patient()));
-        let mut nodes = Self { shell, released, protocol, addresses, processes: BTreeMap::new(), client };
-        (1..=3).for_each(|id| nodes.run(id, true));
-        let have_started = |view: StatusResponse| view.members.values().filter(|member| member.has_started).count();
-        wait_until(async || have_started(nodes.client.member_list().await.unwrap()) == 3).await;
-        nodes
+    fn new(addresses: Vec<String>) -> Option<Self> {
+        Some(Self {
+            release: program_of_release()?,
+            shell: Shell::new(&addresses),
+            client: Client::new(&addresses, patient()),
+            addresses,
+            lines: BTreeMap::new(),
+            processes: BTreeMap::new(),
+            puts_of_release: 0,
+        })
     }
 
-    fn run(&mut self, id: u16, is_released: bool) {
-        let peers: Vec<_> = (1..).zip(&self.addresses).map(|(id, address)| format!("{id}={address}")).collect();
-        let line = format!("serve --id {id} --peers {} --protocol {} --data-dir data", peers.join(","), self.protocol);
-        let process = if is_released {
-            self.shell.start_with(Command::new(&self.released), &line)
-        } else {
-            self.shell.start(&line)
+    /// Starts a new cluster of the release.
+    async fn found(flags: &str) -> Option<Self> {
+        let mut nodes = Self::new(vec![address(), address(), address()])?;
+        let peers: Vec<_> = (1..).zip(&nodes.addresses).map(|(id, address)| format!("{id}={address}")).collect();
+        for id in 1..=3 {
+            nodes.lines.insert(id, format!("serve --id {id} --peers {} --data-dir data {flags}", peers.join(",")));
+            nodes.run(id, Program::Release);
+        }
+        nodes.wait_for_members().await;
+        Some(nodes)
+    }
+
+    async fn wait_for_members(&self) {
+        wait_until(async || {
+            let view = self.client.member_list().await.unwrap();
+            view.log.voters.len() == 3 && view.members.values().all(|member| member.has_started)
+        })
+        .await;
+    }
+
+    fn run(&mut self, id: u16, program: Program) {
+        let process = match program {
+            Program::Release => self.shell.start_with(Command::new(&self.release), &self.lines[&id]),
+            Program::Current => self.shell.start(&self.lines[&id]),
         };
         self.processes.insert(id, process);
     }
@@ -138,29 +174,57 @@ impl Nodes {
         self.processes.get_mut(&id).unwrap().stop(signal).await;
     }
 
-    async fn lead(&self, id: u16) {
-        wait_until(async || self.client.move_leader(NodeId(id)).await.is_ok()).await;
+    /// Restarts a node with a program, and makes it the leader.
+    async fn replace(&mut self, id: u16, signal: Signal, program: Program, load: &Load) {
+        self.stop(id, signal).await;
+        self.check_progress(load).await;
+        self.run(id, program);
+        self.lead(id, load).await;
     }
 
-    /// Requires this answer to the first write of version 4. A leader that has just restarted needs only one peer to be
-    /// elected, so it rightly refuses because of the other until that one has connected again.
-    async fn expect_first_use(&self, expected: Result<(), ClientError>) {
-        let answer = wait_for(async || {
-            let answer = self.use_version_4().await;
-            let is_refused = matches!(answer, Err(ClientError::Rejected(Rejection::NotUpgraded(_))));
-            (answer == expected || !is_refused).then_some(answer)
-        });
-        assert_eq!(answer.await, expected);
+    async fn lead(&mut self, id: u16, load: &Load) {
+        wait_until(async || self.client.move_leader(NodeId(id)).await.is_ok()).await;
+        self.check_progress(load).await;
+    }
+
+    /// Requires that the clients of both programs can write.
+    async fn check_progress(&mut self, load: &Load) {
+        self.run_client("kv --timeout 40s put of-release yes").await;
+        self.puts_of_release += 1;
+        load.continues().await;
+    }
+
+    /// Runs a command of the release, and returns its output.
+    async fn run_client(&self, line: &str) -> String {
+        let mut client = self.shell.start_with(Command::new(&self.release), line);
+        assert_eq!(client.exit().await, Some(0), "{line}: {}", client.output());
+        client.output()
     }
 
     /// Sends a write of version 4. An election can leave its outcome unknown.
-    async fn use_version_4(&self) -> Result<(), ClientError> {
+    async fn transact(&self) -> Result<(), ClientError> {
         let put = PutRequest { key: "upgraded".into(), value: "yes".into(), lease: 0 };
         wait_for(async || match self.client.transact(Op::Put(put.clone().into()).into()).await {
             Err(ClientError::Unknown(_)) => None,
             result => Some(result.map(drop)),
         })
         .await
+    }
+
+    /// Ends the load, and requires that each acknowledged write has taken effect once, whichever node leads.
+    async fn check_writes(&self, load: Load) {
+        let written = load.finish().await;
+        for id in 1..=3 {
+            wait_until(async || self.client.move_leader(NodeId(id)).await.is_ok()).await;
+            let version = async |key: String| self.client.get(key).await.unwrap().unwrap().version;
+            assert_eq!(version("of-release".to_owned()).await, self.puts_of_release, "node {id}");
+            for &(writer, writes) in &written {
+                assert_eq!(version(format!("latest/{writer}")).await, writes, "writer {writer} at node {id}");
+                let count = self.run_client(&format!("kv --timeout 40s get all/{writer}/ --prefix --count")).await;
+                assert_eq!(count.trim(), writes.to_string(), "writer {writer} at node {id}");
+            }
+        }
+        assert_has(&self.run_client("lock --timeout 40s job -- echo held").await, "held");
     }
 }
 
@@ -178,7 +242,7 @@ impl Load {
                     writes += 1;
                     total.fetch_add(1, Ordering::Relaxed);
                     // This bounds the number of keys on a fast machine.
-                    tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+                    tokio::time::sleep(Duration::from_millis(5)).await;
                 }
                 (writer, writes)
             });

@@ -5,8 +5,7 @@ use crate::formats::{lock_requests, requests};
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Answer, ClusterId, Connection, Hello, Peer, Refusal};
-use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Protocol, Request, WatchRequest};
-use proofmark_impl::locks::client::{self as locks, Options};
+use proofmark_impl::kv::{Call, Client, KeyRange, Outcome, Protocol, Request};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -42,7 +41,8 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         (frame(b"PM"), "malformed handshake"),
         (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
-        (frame(b"PMRK\x05\x06\0\0"), "speaks only versions 1 to 4"),
+        (frame(b"PMRK\x05\x06\0\0"), "node 1 speaks no later version of the protocol than 4"),
+        (frame(b"PMRK\x01\x03\0\0"), "the client speaks only version 3 of the protocol"),
         (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
         (hello(protocol, None, peer(1)), "must name its cluster"),
         (hello(protocol, cluster, peer(3)), "this is node 1, not node 3"),
@@ -58,7 +58,6 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
     }
     // A later program offers more versions and appends fields. It is accepted with version 4.
     assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 4]);
-    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x01\0\0")).await[4..6], [0, 1]);
     Client::new([&at], patient()).put("a", "").await.unwrap();
     let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.unwrap();
@@ -94,21 +93,21 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
 }
 
 #[tokio::test]
-async fn locks_stay_unused_while_a_peer_has_only_version_1() {
+async fn a_client_of_an_earlier_version_is_told_how_to_upgrade() {
     let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
     cluster.leader().await;
     let at = cluster.nodes[&1].address();
-    let peer = Peer { from: NodeId(2), to: NodeId(1), address: address(), incarnation: None };
-    let (mut hello, ping) = (Hello::new(cluster.client.cluster_id(), Some(peer)), frame(&[1, 0, 0]));
-    for (versions, is_refused) in [(1..=1, true), (1..=2, false)] {
-        hello.versions = versions;
-        exchange(at, &[frame(&postcard::to_allocvec(&hello).unwrap()), ping.clone()].concat()).await;
-        // The node looks at its peers with each tick, and answers an idle watch after several.
-        let idle = WatchRequest { range: KeyRange::key("a"), start_revision: 2 };
-        cluster.client.call(Request::Watch(idle)).await.unwrap();
-        let refusal = locks::Client::connect([at], Options::default()).await.err().map(|error| error.to_string());
-        assert_eq!(refusal.is_some_and(|text| text.contains("upgrade all members")), is_refused);
+    let mut hello = Hello::new(None, None);
+    for version in 1..=3 {
+        hello.versions = 1..=version;
+        let refusal = hello.probe(at, None).await.unwrap_err();
+        assert_has(&refusal, &format!("the client speaks only version {version} of the protocol"));
+        assert_has(&refusal, "upgrade all nodes and clients to release f92a1dbb first");
     }
+
+    // A client of `f92a1dbb` offers these versions.
+    hello.versions = 1..=4;
+    assert_eq!(hello.probe(at, None).await.unwrap().version, 4);
 }
 
 with_each_protocol!(answers_that_a_client_cannot_read_in_time_are_dropped);

@@ -1,6 +1,6 @@
 //! Writes a snapshot file a little at a time, from a clone of the store.
 
-use super::{MAGIC, VERSION, version_for};
+use super::{MAGIC, VERSION};
 use crate::kv::leases::StoredLease;
 use crate::kv::{KeyRange, Store};
 use crate::replicated::Bytes;
@@ -64,7 +64,7 @@ impl Encoder {
         let (store, keys, leases) = (&self.store, &self.store.keys, &self.store.leases);
         match self.next {
             Section::Header => {
-                write(bytes, &(MAGIC, version_for(store), store.changes, keys.len()));
+                write(bytes, &(MAGIC, VERSION, store.changes, keys.len()));
                 Section::Keys(Bytes::new())
             }
             Section::Keys(ref first) => {
@@ -98,7 +98,7 @@ impl Encoder {
                     return Section::Renewals(position + count);
                 }
                 write(bytes, &renewals);
-                if version_for(store) == VERSION { Section::Checksum } else { Section::Locks }
+                Section::Locks
             }
             Section::Locks => {
                 write(bytes, &store.locks().save());

@@ -60,7 +60,7 @@ impl Writer {
         self.append(bytes, chunk);
     }
 
-    /// Appends the shards that a salvaged file lacks, after the last chunk. Earlier programs skip these bytes.
+    /// Appends the shards that a salvaged file lacks, after the last chunk.
     pub(in crate::kv) fn push_missing(&mut self, bytes: &mut Vec<u8>, shards: &[u16]) {
         if !shards.is_empty() {
             self.append(bytes, &shards);

@@ -4,7 +4,7 @@ use super::{ClientError, ClientOptions, Result, after};
 use crate::Planted;
 use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal};
 use crate::kv::serve::{Boxed, shards_in};
-use crate::kv::{Bug, Call, LOCKS_VERSION, Outcome, Rejection, Request, Response, watches};
+use crate::kv::{Bug, Call, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
 use crate::replicated::size;
 use parking_lot::Mutex;
@@ -167,11 +167,6 @@ impl Router {
             let connection = route.connection.get_or_init(|| Box::pin(self.connect(&route.address))).await.as_ref()?;
             if connection.is_closed() {
                 return Err("the connection has ended".to_owned());
-            }
-            match call.request.version() {
-                needed if needed <= connection.welcome().version => {}
-                LOCKS_VERSION => return Err("the node runs a version without locks".to_owned()),
-                needed => return Err(format!("the request needs version {needed} of the protocol; upgrade the node")),
             }
             *in_doubt += 1;
             let answer = connection.call(call.clone()).await.map_err(|error| error.to_string())?;

@@ -2,18 +2,13 @@
 
 use super::clock::Progress;
 use super::{Entry, Node, Reply, TICK, Timer};
-use crate::kv::{Command, LOCKS_VERSION, Response};
-use crate::locks::service::{self, Bug, Master, Request};
+use crate::kv::{Command, Response};
+use crate::locks::service::{self, Bug, Master};
 use crate::replicated::{ReplicatedLog, Service};
 use proofmark_core::{Effects, Output, Time, Wait};
 use std::time::Duration;
 
 impl<L: ReplicatedLog<Entry>> Node<L> {
-    /// Returns whether a request would be the first to use locks, while a peer could not read it.
-    pub(super) fn is_too_early_for(&self, request: &Request) -> bool {
-        self.version < LOCKS_VERSION && self.store().locks().is_unused() && request.writes()
-    }
-
     /// Sends the state machine's answer, unless the master holds it back.
     pub(super) fn answer_lock_request(
         &mut self,

@@ -22,8 +22,7 @@ pub(in crate::kv) fn first_records<L: Consensus>(
     Ok(L::restore(&config.server.log, encode_snapshot(&Sessions::new(*backup.store))))
 }
 
-/// Returns a number that differs between founders that would begin in different states. That includes founders of
-/// earlier programs, which set no floor and use the file's checksum.
+/// Returns a number that differs between founders that would begin in different states.
 pub(super) fn fingerprint(backup: &Backup) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(backup.checksum);
     hasher.update(&backup.skipped_revisions.to_le_bytes());

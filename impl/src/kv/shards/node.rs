@@ -259,14 +259,6 @@ impl Service for Node {
         self.control.node.set_disk_full(is_full);
     }
 
-    fn set_version(&mut self, version: u16) {
-        self.control.node.set_version(version);
-    }
-
-    fn set_peer_versions(&mut self, versions: &BTreeMap<NodeId, u16>) {
-        self.control.node.set_peer_versions(versions);
-    }
-
     fn gauges(&self) -> Vec<(&'static str, u64)> {
         self.read_gauges()
     }

@@ -1,4 +1,4 @@
-//! Compares the store with a model that has plain collections and deletes keys one by one, as version 1 did.
+//! Compares the store with a model that has plain collections and deletes keys one by one.
 
 use super::*;
 use crate::kv::{Event, KeyValue, LeaseDetails};
@@ -87,7 +87,7 @@ fn a_revision_that_is_too_large_for_an_answer_is_compacted_for_that_watch() {
 }
 
 #[test]
-fn a_watch_gets_any_deletion_up_to_the_former_quota() {
+fn a_watch_gets_any_deletion_up_to_the_watchable_quota() {
     let mut store = Store::default();
     let names = Bytes::from(vec![1; 16_000]);
     for length in 15_000..16_000 {
@@ -95,7 +95,7 @@ fn a_watch_gets_any_deletion_up_to_the_former_quota() {
     }
     execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
     let watch = WatchRequest { range: KeyRange::prefix(""), start_revision: 1_002 };
-    store.limits.quota_bytes = FORMER_QUOTA_BYTES;
+    store.limits.quota_bytes = WATCHABLE_QUOTA_BYTES;
     assert_eq!(store.watch(&watch, false).unwrap().0.events.len(), 1_000);
     store.limits.quota_bytes += 1;
     assert_eq!(store.watch(&watch, false), Err(Rejection::Compacted { oldest: 1_003 }));

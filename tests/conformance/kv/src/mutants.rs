@@ -6,7 +6,6 @@ pub(crate) use shards::OF_SHARDS;
 
 use crate::history::{LEASES_LAST, LINEARIZABLE, SNAPSHOTS, WATCHES};
 use crate::locks::history::{DATA, DELAY, EXCLUSION, FENCED};
-use crate::simulator::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 use crate::trace::RECOVERY;
 use crate::workload::{ENDS_UNDER_ELECTIONS, LEASES_END, PROGRESS, SURVIVES_OUTAGE};
 use proofmark_conform::links::{CodeMutant, Link};
@@ -177,15 +176,6 @@ pub(crate) const OF_STORE: &[CodeMutant<kv::Bug>] = &[
     CodeMutant::new("checkpoint-of-earlier-clone", kv::Bug::CheckpointOfEarlierClone)
         .killed_by(&[(Link::TraceValidation, RECOVERY)])
         .lesson("A checkpoint must have the index at which its clone was taken."),
-    CodeMutant::new("upgrade-ignores-down-member", kv::Bug::UpgradeIgnoresDownMember)
-        .killed_by(&[(Link::ClientHistories, NO_EARLY_USE)])
-        .lesson("A member that is down may come back with a program that cannot read the log."),
-    CodeMutant::new("upgrade-checked-again", kv::Bug::UpgradeCheckedAgain)
-        .killed_by(&[(Link::ClientHistories, NO_NEEDLESS_REFUSAL)])
-        .lesson("Once a version is in use, a member that is down must not stop its writes."),
-    CodeMutant::new("upgrade-judged-early", kv::Bug::UpgradeJudgedEarly)
-        .killed_by(&[(Link::ClientHistories, NO_NEEDLESS_REFUSAL)])
-        .lesson("A new leader knows that a version is in use only when it has applied the earlier entries."),
 ];
 
 /// Bugs of Multi-Paxos that clients rarely or never see. `mutants paxos` plants all of them without the store.

@@ -14,11 +14,9 @@ mod sharded;
 mod shrink;
 mod tuning;
 mod unsharded;
-mod upgrade;
 mod world;
 
 pub(crate) use sharded::{AGREEMENT, CHECKPOINTS, FEW_MOVES, ISOLATION};
-pub(crate) use upgrade::{NO_EARLY_USE, NO_NEEDLESS_REFUSAL};
 
 use crate::history::LAST_VOTER;
 use crate::recording::{PAUSE, POWER_LOSS, REMOVAL, Recording};
@@ -165,14 +163,12 @@ fn run(faults: &proofmark_scenario::Plan, Part { protocol, load, plan, .. }: &Pa
 
 const SEEDS: &str = "all seeds";
 /// The events that must occur with the clients of the store.
-const OF_STORE: [&str; 8] = [
+const OF_STORE: [&str; 6] = [
     LAST_VOTER,
     hosts::RECOVERED_CHECKPOINT,
     clients::LONG_DOWNLOAD,
     hosts::OVERTAKEN_CHECKPOINT,
     hosts::INSTALLED_SNAPSHOT,
-    upgrade::OUTDATED_MEMBER,
-    upgrade::ABSENT_MEMBER,
     clients::URLS,
 ];
 /// The same for the sharded store, besides those of its transactions and moves.

@@ -9,7 +9,7 @@ mod transaction;
 mod validity;
 
 pub(crate) use snapshot::SnapshotFile;
-pub(crate) use validity::{is_valid, needs_version_4};
+pub(crate) use validity::is_valid;
 
 use members::Members;
 use proofmark_core::NodeId;

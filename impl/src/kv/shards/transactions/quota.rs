@@ -1,7 +1,7 @@
 //! The part of the quota that prepared transactions reserve. Their writes cannot be refused at the commit.
 //!
-//! The state machine counts it when it votes. It cannot count it for a write within the shard, since it would then
-//! differ from replicas of earlier releases. So the leader holds such a write back while it may take reserved space.
+//! The state machine counts it when it votes. It cannot count it for a write within the shard, since stored logs
+//! would then apply to another state. So the leader holds such a write back while it may take reserved space.
 
 use super::{AttemptId, Command, Shard};
 use crate::kv::size::Size;

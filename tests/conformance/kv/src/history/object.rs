@@ -4,7 +4,7 @@
 //! they also decide which pending writes took effect, and in which order leases expired.
 
 use crate::recording::{Completion, Operation};
-use crate::specification::{SnapshotFile, State, covers, needs_version_4};
+use crate::specification::{SnapshotFile, State, covers};
 use proofmark_conform::history::Sequential;
 use proofmark_impl::kv::{
     LeaseResponse, Op, OpResult, Rejection, Request, Response, ResponseOp, Transaction, TransactionResult,
@@ -86,8 +86,6 @@ impl<'a> Object<'a> {
             (Some(watch), Some(Err(Rejection::Compacted { oldest }))) => watch.start_revision < *oldest && is_past(),
             (Some(_), _) => false,
             _ if is_stale(&call.request) => is_past() && revision_of(call) > Some(0),
-            // The history does not show which members were up. The simulator checks that.
-            (_, Some(Err(Rejection::NotUpgraded(_)))) => needs_version_4(&call.request),
             _ => return self.after_execution(state, call),
         };
         // No step creates the first revision, so its observers are compared here.

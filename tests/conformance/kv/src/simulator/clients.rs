@@ -66,10 +66,7 @@ impl Client {
 
     /// Notes that a copy of a call can no longer take effect, if a node's reply says so.
     pub(super) fn count_refusal(&mut self, number: u64, reply: &Reply<Outcome>) {
-        let is_refusal = matches!(
-            reply,
-            Reply::Busy { .. } | Reply::NotLeader { .. } | Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. }
-        );
+        let is_refusal = matches!(reply, Reply::Busy { .. } | Reply::NotLeader { .. });
         self.in_doubt -= usize::from(is_refusal && self.awaits(number));
     }
 
@@ -99,10 +96,6 @@ impl<S: System> World<S> {
             ClientEvent::Retry if client.retry == serial => self.attempt(index),
             ClientEvent::GiveUp(number) if client.awaits(number) => self.proceed(index),
             ClientEvent::Reply(from, number, reply) if client.awaits(number) => match reply {
-                // This rejection says nothing about other copies of the call.
-                Reply::Done { output: Err(Rejection::NotUpgraded(_)), .. } if client.in_doubt > 0 => {
-                    self.retry(index, None, BACKOFF);
-                }
                 Reply::Done { output: Err(Rejection::SessionExpired), .. } if self.recording.shards.ends_sessions => {
                     self.replace_session(index);
                 }

@@ -19,10 +19,7 @@ pub(super) enum FaultEvent {
     /// The fault with this index in the plan.
     Start(usize),
     End(usize),
-    /// A crash of a leader that the plan does not have.
-    Failover(NodeId),
-    Restart,
-    /// The death of a node for good, which the plan does not have either.
+    /// The death of a node for good, which the plan does not have.
     Loss(NodeId),
 }
 
@@ -112,12 +109,6 @@ impl<S: System> World<S> {
                 self.active_faults.retain(|fault| fault.index != index);
                 self.restart_nodes();
             }
-            FaultEvent::Failover(id) => {
-                self.crash(id);
-                self.recording.note(self.now, format_args!("node {id} crashes after the first write of version 4"));
-                self.schedule(FAILOVER_DOWNTIME, Event::Fault(FaultEvent::Restart));
-            }
-            FaultEvent::Restart => self.restart_nodes(),
             FaultEvent::Loss(id) if self.hosts[id.index()].is_retired => {}
             FaultEvent::Loss(id) => {
                 self.retire(id);
@@ -264,7 +255,6 @@ const KINDS: [FaultKind; 13] = [
 /// A long election timeout. Faults last up to four times as long.
 const TIMEOUT_MS: u64 = 640;
 const DURATION_MS: u64 = 5_500;
-const FAILOVER_DOWNTIME: Duration = Duration::from_secs(1);
 pub(super) const LATENCY: Wait = Wait { least: Duration::from_micros(200), most: Duration::from_millis(5) };
 const LONGEST_SYNC: Duration = Duration::from_millis(12);
 
@@ -278,7 +268,7 @@ mod tests {
 
     /// Runs a cluster of three founders and a spare node for 3 s, with these faults.
     fn run(faults: &str) -> Recording {
-        let fits = |settings: Settings| settings.node_count() == 4 && settings.outdated.is_none();
+        let fits = |settings: Settings| settings.node_count() == 4;
         // Every fourth seed has no further faults after those of its plan.
         let seed = (0..400).step_by(4).find(|&seed| fits(Settings::draw(seed, Load::Store))).unwrap();
         let text = format!(r#"{{"version":1,"seed":{seed},"duration_ms":3000,"faults":[{faults}]}}"#);

@@ -195,10 +195,6 @@ impl<S: System> Process<S> {
                 self.screen(world, from, &mut message);
                 self.step(world, Input::Receive { from, message });
             }
-            // The client sees the version in the handshake, and tries another node.
-            HostEvent::Call(Caller::Client(client), number, call) if S::lacks(world, self.id, &call.request) => {
-                world.send_reply(self.id, Caller::Client(client), number, Response::Busy { id: serial });
-            }
             HostEvent::Call(client, number, command) => {
                 let request = command.request.clone();
                 self.callers.insert(serial, (client, number));
@@ -283,10 +279,8 @@ impl<S: System> Process<S> {
                     | Response::NotLeader { id, .. }
                     | Response::Unknown { id }) = reply;
                     let (client, number) = self.callers.remove(&id).expect("a node answers each call only once");
-                    match &reply {
-                        Response::Done { output, .. } => S::answered(world, self, id, output),
-                        Response::Busy { .. } | Response::NotLeader { .. } => S::refused(world, self.id, id),
-                        Response::Unknown { .. } => {}
+                    if matches!(reply, Response::Busy { .. } | Response::NotLeader { .. }) {
+                        S::refused(world, self.id, id);
                     }
                     world.send_reply(self.id, client, number, reply);
                 }

@@ -29,10 +29,6 @@ pub(super) struct Settings {
     pub(super) deletes_in_steps: bool,
     /// The bytes in a part of a download.
     pub(super) download_bytes: usize,
-    /// A founder that runs version 3 of the protocol, and the time of its upgrade.
-    pub(super) outdated: Option<(NodeId, Duration)>,
-    /// Whether the leader then crashes as soon as it has acknowledged the first write of version 4.
-    pub(super) fails_over: bool,
     pub(super) tuning: Tuning,
     /// The share of calls, per mille, of which a copy arrives late, often after its client has gone on.
     pub(super) stragglers: u64,
@@ -63,9 +59,6 @@ impl Settings {
             in_background: load != Load::Locks && rng.per_mille(850),
             deletes_in_steps: load == Load::Store && rng.per_mille(700),
             download_bytes: rng.one_of(&[64, 128, 512]),
-            outdated: (load == Load::Store && founders > 1 && rng.per_mille(300))
-                .then(|| (NodeId(rng.below(founders.into()) as u16), rng.time_below(LATEST_UPGRADE))),
-            fails_over: rng.per_mille(500),
             tuning: Tuning::draw(seed, load),
             stragglers: Stream::Stragglers.of(seed, 1).one_of(&[0, 0, 50, 300]),
         };
@@ -114,5 +107,3 @@ fn log_limits(rng: &mut Rng) -> replicated::Limits {
     (limits.keep_entries, limits.snapshot_part_bytes) = (rng.below(20), rng.one_of(&[200, 512, 512, 8_000]));
     limits
 }
-
-const LATEST_UPGRADE: Duration = Duration::from_secs(4);

@@ -6,16 +6,15 @@ use super::clients::Client;
 use super::hosts::Process;
 use super::random::Draw;
 use super::settings::Settings;
-use super::upgrade::{Knowledge, Upgrade};
 use super::world::{NewRecorder, System, World};
 use crate::recording::violation;
-use crate::specification::{State, needs_version_4};
+use crate::specification::State;
 use crate::workload::pick;
 use crate::{Load, locks, mutants, workload};
 use proofmark_conform::sim::{SAME_RECOVERY, SimRng};
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::Planted;
-use proofmark_impl::kv::{Bug, Config, Consensus, Entry, LogSettings, Node, Outcome, Request, Store, Timer};
+use proofmark_impl::kv::{Bug, Config, Consensus, Entry, LogSettings, Node, Request, Store, Timer};
 use proofmark_impl::locks::service;
 use proofmark_impl::replicated::{self, Sessions};
 use proofmark_mapping_replicated_log::{Inspect, compare_disks};
@@ -28,8 +27,7 @@ pub(super) struct Unsharded<L: Consensus> {
     /// This check replays the log on a correct state machine, so it is left out if that has a planted bug.
     compare_disks: Option<CompareDisks<L>>,
     /// Returns the commands of a log after its snapshot.
-    pub(super) commands: fn(&L) -> Vec<Option<Entry>>,
-    pub(super) upgrade: Upgrade,
+    commands: fn(&L) -> Vec<Option<Entry>>,
     load: Load,
     /// Whether a lease is tested after the run has settled.
     tests_leases: bool,
@@ -75,7 +73,6 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
             compare_disks: (!mutants::is_in_state_machine(planted))
                 .then_some(compare_disks::<Node<L>, L, Sessions<Store>>),
             commands: L::commands,
-            upgrade: Upgrade::Unused,
             logged: BTreeSet::new(),
         };
         let mut world = World::with_hosts(system, plan, &settings, configs);
@@ -97,7 +94,7 @@ impl<L: Consensus + Inspect<Entry>> Unsharded<L> {
 
 impl<L: Consensus> System for Unsharded<L> {
     type Node = Node<L>;
-    type Knowledge = Knowledge;
+    type Knowledge = ();
 
     fn attempt_timeout(world: &World<Self>) -> Duration {
         world.system.attempt_timeout
@@ -112,7 +109,6 @@ impl<L: Consensus> System for Unsharded<L> {
     }
 
     fn inform(world: &mut World<Self>, process: &mut Process<Self>) {
-        world.report_versions(process.id, &mut process.node, &mut process.knowledge);
         // With 0 keys, all deletions are put off and nothing is purged until the next draw.
         let keys = if world.settings.deletes_in_steps { world.rng.one_of(&[0, 0, 0, 0, 1, 2]) } else { 512 };
         process.node.set_step_sizes(keys, world.settings.download_bytes);
@@ -123,10 +119,6 @@ impl<L: Consensus> System for Unsharded<L> {
         let members = world.hosts.iter().filter(|host| !host.is_retired);
         let revisions = members.map(|host| host.node().map(|node| node.store().revision()));
         revisions.clone().min() == revisions.max()
-    }
-
-    fn lacks(world: &World<Self>, id: NodeId, request: &Request) -> bool {
-        needs_version_4(request) && world.is_outdated(id)
     }
 
     /// Fails the run unless a node would recover the same state from its disk as from its full log.
@@ -155,21 +147,11 @@ impl<L: Consensus> System for Unsharded<L> {
                 world.system.logged.insert(operation);
             }
         }
-        if needs_version_4(request) && request.writes() {
-            process.knowledge.writes.insert(operation);
-            world.check_first_use(process.id, &process.node, &process.knowledge);
-        }
     }
 
     fn refused(world: &mut World<Self>, id: NodeId, operation: u64) {
         if world.system.logged.contains(&operation) {
             world.fail(REFUSALS, format_args!("node {id} refuses a write that another leader may still commit"));
-        }
-    }
-
-    fn answered(world: &mut World<Self>, process: &mut Process<Self>, operation: u64, outcome: &Outcome) {
-        if process.knowledge.writes.remove(&operation) {
-            world.check_answer(process.id, outcome, &mut process.knowledge);
         }
     }
 }

@@ -75,11 +75,6 @@ pub(super) trait System: Sized {
         world.stalled_clients()
     }
 
-    /// Returns whether a client would not send a request to a node, after their handshake.
-    fn lacks(_: &World<Self>, _: NodeId, _: &Request) -> bool {
-        false
-    }
-
     /// Checks the disk of a node. It is called when the node starts, and at the end of the run.
     fn check_recovery(_: &mut World<Self>, _: NodeId) {}
 
@@ -94,9 +89,6 @@ pub(super) trait System: Sized {
 
     /// Observes a node that has taken the operation with this identifier.
     fn called(_: &mut World<Self>, _: &mut Process<Self>, _: u64, _: &Request) {}
-
-    /// Observes the result of that operation.
-    fn answered(_: &mut World<Self>, _: &mut Process<Self>, _: u64, _: &Outcome) {}
 
     /// Observes a refusal of that operation, which promises that it has no effect.
     fn refused(_: &mut World<Self>, _: NodeId, _: u64) {}

@@ -1,4 +1,4 @@
-//! The transactions of version 4, as in etcd: the conditions at all depths choose a path through the operations, the
+//! The requests `Transact`, as in etcd: the conditions at all depths choose a path through the operations, the
 //! puts on that path are checked, and only then does any operation run.
 
 use super::{State, covers, order, relates};

@@ -28,20 +28,6 @@ pub(crate) fn is_valid(request: &Request) -> bool {
     }
 }
 
-/// Returns whether a node of version 3 cannot decode a request.
-pub(crate) fn needs_version_4(request: &Request) -> bool {
-    matches!(
-        request,
-        Request::Transact(_)
-            | Request::LeaseGrantId { .. }
-            | Request::LeaseDetails { .. }
-            | Request::LeaseList
-            | Request::WatchWithPrevious(_)
-            | Request::SetClientUrl { .. }
-            | Request::ClientUrls { .. }
-    )
-}
-
 /// Counts the conditions and operations of a transaction at all depths, if each is valid. `depth` others contain it.
 fn parts(Transaction { conditions, success, failure, serializable, .. }: &Transaction, depth: usize) -> Option<usize> {
     let is_valid = [conditions.len(), success.len(), failure.len()].iter().all(|&length| length <= 128)

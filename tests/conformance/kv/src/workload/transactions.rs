@@ -1,4 +1,4 @@
-//! Draws the transactions of version 4.
+//! Draws the requests `Transact`.
 
 use super::keys::{Writer, range};
 use super::pick;

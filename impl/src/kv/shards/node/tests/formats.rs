@@ -1,14 +1,18 @@
-//! Stored data that an earlier program has written. Never write the samples again: users have such files.
+//! The samples of a store with shards in `tests/data/store`. Never write them again: users have such files.
 
 use super::*;
 use crate::kv::Backup;
 
+fn sample(name: &str) -> Vec<u8> {
+    std::fs::read(format!("{}/../tests/data/store/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+}
+
 /// The sample is from a single node. It has a checkpoint after `write_all` of "old", and then the entries of a put and of
 /// `write_all` of "new".
 #[test]
-fn a_frozen_log_recovers() {
-    let sample = include_bytes!("log.bin");
-    let records: Vec<Record> = postcard::from_bytes(sample).unwrap();
+fn a_stored_log_recovers() {
+    let sample = sample("shards/records.bin");
+    let records: Vec<Record> = postcard::from_bytes(&sample).unwrap();
     assert!(postcard::to_allocvec(&records).unwrap() == sample);
     let mut cluster = Cluster::new(1, |_| {});
     cluster.hosts.get_mut(&NodeId(0)).unwrap().records = records;
@@ -19,10 +23,10 @@ fn a_frozen_log_recovers() {
 
 /// The sample is a backup of that node.
 #[test]
-fn a_frozen_snapshot_file_is_read() {
-    let sample = include_bytes!("snapshot.bin");
+fn a_stored_snapshot_file_is_read() {
+    let sample = sample("snapshots/version-4-of-records.snapshot");
     assert_eq!(Backup::verify(&sample[..]).unwrap(), (4, SHARDS.into()));
-    let (_, stores) = crate::kv::shards::backup::split(Backup::read(sample).unwrap(), SHARDS, u64::MAX).unwrap();
+    let (_, stores) = crate::kv::shards::backup::split(Backup::read(&sample).unwrap(), SHARDS, u64::MAX).unwrap();
     for (shard, store) in (0..).zip(stores) {
         assert_eq!(store.keys.get(key(shard).as_bytes()).unwrap().value, "new");
     }

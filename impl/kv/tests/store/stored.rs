@@ -1,0 +1,196 @@
+//! Today's program opens the data directories and snapshot files in `tests/data/store`, whose README lists them. Never
+//! change those files to make a test pass.
+
+mod contents;
+
+use crate::cluster::{address, patient, wait_for};
+use crate::process::{Process, Shell};
+use proofmark_core::{Core, NodeId};
+use proofmark_impl::drive::{Opened, Storage};
+use proofmark_impl::kv::{Backup, Client, Entry, KeyRange};
+use proofmark_impl::locks::fence::{Fence, FenceError};
+use proofmark_impl::raft::{Config, Membership, Raft, Record};
+use proofmark_impl::wal;
+use rustix::process::Signal;
+use std::fs;
+use std::path::{Path, PathBuf};
+use tokio::net::TcpListener;
+use tokio::task::{JoinSet, LocalSet};
+
+/// The data directories, each with the protocol that it has stored.
+const DIRECTORIES: [(&str, &str); 14] = [
+    ("9568bec-raft", "raft"),
+    ("baeea45a-paxos", "paxos"),
+    ("23e537b-raft.tgz", "raft"),
+    ("23e537b-paxos.tgz", "paxos"),
+    ("ee811736-raft.tgz", "raft"),
+    ("ee811736-paxos.tgz", "paxos"),
+    ("ee811736-raft-shards-4.tgz", "raft-shards-4"),
+    ("65fabde5-raft.tgz", "raft"),
+    ("20028192-raft-awaits-floor", "raft"),
+    ("20028192-paxos-awaits-floor", "paxos"),
+    ("f92a1dbb-raft.tgz", "raft"),
+    ("f92a1dbb-paxos.tgz", "paxos"),
+    ("f92a1dbb-raft-shards-4.tgz", "raft-shards-4"),
+    ("f92a1dbb-raft-restored.tgz", "raft"),
+];
+
+/// The snapshot files, each with the flags that restore it, and the protocol that these select.
+const RESTORES: [(&str, &str, &str); 9] = [
+    ("version-1.snapshot", "--restore files/version-1.snapshot", "raft"),
+    ("version-1.snapshot", "--restore files/version-1.snapshot --protocol paxos", "paxos"),
+    ("version-2.snapshot", "--restore files/version-2.snapshot", "raft"),
+    ("version-3.snapshot", "--config settings/raft.toml", "raft"),
+    ("version-4.snapshot", "--config settings/raft-shards-3.toml", "raft-shards-3"),
+    ("version-4-of-records.snapshot", "--restore files/version-4-of-records.snapshot --shards 2", "raft-shards-2"),
+    ("version-4-salvaged.snapshot", "--restore files/version-4-salvaged.snapshot --shards 8", "raft-shards-8"),
+    ("f92a1dbb-raft.snapshot", "--restore files/f92a1dbb-raft.snapshot --protocol paxos", "paxos"),
+    ("f92a1dbb-raft-shards-4.snapshot", "--restore files/f92a1dbb-raft-shards-4.snapshot --shards 4", "raft-shards-4"),
+];
+
+/// The address of the second member in the directories that have had one.
+const STORED_PEER: &str = "127.0.0.1:27642";
+
+#[tokio::test]
+async fn each_data_directory_opens_whole_and_takes_writes() {
+    assert_lists_all("directories", DIRECTORIES.map(|(name, _)| name));
+    // The nodes connect to their stored peer, so the test takes its place.
+    let _peer = wait_for(async || TcpListener::bind(STORED_PEER).await.ok()).await;
+    run_all(DIRECTORIES.map(async |(name, protocol)| {
+        let (shell, at) = (Shell::new(&[]), address());
+        unpack(name, shell.directory.path());
+        let mut found = open_and_continue(&shell, &at, "", protocol).await;
+
+        let fence = shell.directory.path().join("journal.fence");
+        if fence.exists() {
+            let Err(FenceError::Stale(stale)) = Fence::new(&fence).enter(0) else { panic!("the fence is empty") };
+            drop(Fence::new(&fence).enter(stale.greatest + 1).unwrap());
+            found.push(format!("the fence has admitted {}", stale.greatest));
+        }
+        contents::assert_stored(name, &found);
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
+    assert_lists_all("snapshots", RESTORES.map(|(name, ..)| name));
+    run_all(RESTORES.map(async |(name, flags, protocol)| {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        // The stored settings expect the snapshot files in this place.
+        copy_folder(&sample("snapshots"), &shell.directory.path().join("files"));
+        copy_folder(&sample("settings"), &shell.directory.path().join("settings"));
+        let status = shell.kv(&format!("snapshot status files/{name} --format json")).await;
+
+        let mut found: Vec<_> = status.lines().filter(|line| line.starts_with('{')).map(str::to_owned).collect();
+        let lines = open_and_continue(&shell, &at, flags, protocol).await;
+        found.extend(lines.iter().map(|line| line.replace(&at, "the test's address")));
+        contents::assert_stored(name, &found);
+    }))
+    .await;
+}
+
+#[test]
+fn recovery_takes_the_commit_index_from_its_record() {
+    for (name, commit_index) in [("65fabde5-raft.tgz", 1_024), ("f92a1dbb-raft.tgz", 1_024)] {
+        let here = tempfile::tempdir().unwrap();
+        unpack(name, here.path());
+        let opened = Storage::open(&here.path().join("data/node-1"), wal::Options::default()).unwrap();
+        let Opened::Used(storage) = opened else { panic!("{name} is blank") };
+        let mut records: Vec<Record<Entry>> = storage.into_records().unwrap();
+
+        let config = Config::new(NodeId(1), Membership::default());
+        let (server, _) = Raft::recover(&config, &records);
+        assert_eq!(server.commit(), commit_index, "{name}");
+        assert!(server.log().last() > 1_100, "{name}");
+
+        records.retain(|record| !matches!(record, Record::Entries { previous, .. } if *previous >= 1 << 63));
+        let (without_record, _) = Raft::recover(&config, &records);
+        assert!(without_record.commit() < commit_index, "{name}");
+        assert_eq!(without_record.log().last(), server.log().last(), "{name}");
+    }
+}
+
+#[test]
+fn a_salvaged_file_names_its_missing_shards() {
+    let backup = Backup::read(&fs::read(sample("snapshots/version-4-salvaged.snapshot")).unwrap()).unwrap();
+    assert_eq!((backup.shards(), backup.missing_shards(), backup.keys()), (Some(8), &[5, 6][..], 7));
+}
+
+#[test]
+fn each_damaged_or_shortened_snapshot_is_refused() {
+    let file = fs::read(sample("snapshots/version-1.snapshot")).unwrap();
+    for at in 0..file.len() {
+        let mut damaged = file.clone();
+        damaged[at] ^= 1 << (at % 8);
+        assert!(Backup::read(&damaged).is_err() && Backup::read(&file[..at]).is_err(), "byte {at}");
+    }
+}
+
+/// Returns the path of a file or a folder in `tests/data/store`.
+pub(crate) fn sample(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/store").join(name)
+}
+
+/// Puts a stored data directory into a working directory, as `data/node-1`.
+pub(crate) fn unpack(name: &str, here: &Path) {
+    let source = sample("directories").join(name);
+    if source.is_dir() {
+        return copy_folder(&source, &here.join("data/node-1"));
+    }
+    let status = std::process::Command::new("tar").arg("-xzf").arg(source).current_dir(here).status();
+    assert!(status.expect("the test needs `tar`").success(), "{name}");
+}
+
+/// Starts a node, and returns its contents and the results of some writes. A second start must find the same keys.
+async fn open_and_continue(shell: &Shell, at: &str, flags: &str, protocol: &str) -> Vec<String> {
+    let start = |flags| shell.start(&format!("serve --id 1 --peers 1={at} --data-dir data {flags}"));
+    let started = contents::clock();
+    let mut node = start(flags);
+    let client = connect(at, &node).await;
+    assert_eq!(client.protocol().unwrap(), protocol);
+    let mut found = contents::read(&client, at).await;
+    found.extend(contents::write(&client, at, started).await);
+
+    let keys = client.range(KeyRange::prefix("").into()).await.unwrap();
+    node.stop(Signal::KILL).await;
+    let node = start("");
+    assert_eq!(connect(at, &node).await.range(KeyRange::prefix("").into()).await, Ok(keys));
+    found
+}
+
+async fn connect(at: &str, node: &Process) -> Client {
+    let client = Client::new([at], patient());
+    if let Err(error) = client.member_list().await {
+        panic!("{error}; the node's log is:\n{}", node.output());
+    }
+    client
+}
+
+/// Runs cases at the same time, since each spends most of its time waiting for elections.
+async fn run_all(cases: impl IntoIterator<Item = impl Future<Output = ()> + 'static>) {
+    let (local, mut tasks) = (LocalSet::new(), JoinSet::new());
+    for case in cases {
+        tasks.spawn_local_on(case, &local);
+    }
+    let mut failures = 0;
+    while let Some(result) = local.run_until(tasks.join_next()).await {
+        failures += usize::from(result.is_err());
+    }
+    assert_eq!(failures, 0, "the messages above name the samples");
+}
+
+fn assert_lists_all<const N: usize>(folder: &str, names: [&str; N]) {
+    for entry in fs::read_dir(sample(folder)).unwrap() {
+        let name = entry.unwrap().file_name();
+        assert!(names.iter().any(|listed| *listed == name), "no test opens {}", name.display());
+    }
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
+    }
+}
