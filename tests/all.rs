@@ -21,6 +21,8 @@ mod explorer;
 mod fairness;
 mod guides;
 mod inputs;
+#[cfg(unix)]
+mod interface;
 mod layout;
 mod models;
 mod own_crate;
@@ -32,6 +34,7 @@ mod recorded_runs;
 mod scenes;
 mod scope;
 mod scripts;
+mod stored;
 mod supported;
 #[path = "claims/models/mod.rs"]
 mod tables;

@@ -173,7 +173,7 @@ fn the_failures_of_other_tests_are_shown_and_those_of_nodes_are_pinned() {
     let here = here.path();
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     fs::copy(root.join("tests/data/crash-point-pins/d6af6282/unsynced-rename.json"), here.join("crash.json")).unwrap();
-    fs::copy(root.join("harness/testing/tests/nodes/older-log.json"), here.join("nodes.json")).unwrap();
+    fs::copy(root.join("tests/data/node-pins/bc0cc689/older-log.json"), here.join("nodes.json")).unwrap();
 
     assert_contains(&run(here, "replay crash.json", 2), &["initially", "not checked again", "of crash points"]);
     let output = run(here, "replay nodes.json", 2);

@@ -87,6 +87,14 @@ fn write_hosts(directory: &Path) {
 }
 
 #[test]
+fn json_names_the_skipped_properties() {
+    let checked = run(tempfile::tempdir().unwrap().path(), "consensus --depth-first --property agreement");
+    assert_eq!(checked.code, Some(0), "{}", checked.errors);
+    let skipped: Vec<String> = serde_json::from_value(checked.json["skipped_properties"].clone()).unwrap();
+    assert_eq!(skipped, ["can choose", "a chosen value never changes", "a value is chosen"]);
+}
+
+#[test]
 fn a_search_spills_and_stays_within_its_memory() {
     let here = tempfile::tempdir().unwrap();
     let memory = little_memory(here.path());

@@ -1,6 +1,7 @@
 //! The explorer's server shows the same states as the checker and Stateright's explorer, and refuses foreign requests.
 
 mod finding;
+mod links;
 mod serving;
 mod stepping;
 

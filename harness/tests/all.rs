@@ -13,5 +13,6 @@ mod partial_hash;
 mod protocol;
 mod random_walks;
 mod sim;
+mod stored;
 mod tally;
 mod testing;

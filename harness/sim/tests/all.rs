@@ -21,6 +21,7 @@ mod search;
 mod sockets;
 mod statics;
 mod stops;
+mod stored;
 #[cfg(feature = "trace")]
 mod trace;
 #[cfg(all(feature = "axum", feature = "tonic"))]

@@ -15,5 +15,6 @@ mod oracle;
 mod pages;
 mod ready;
 mod simulation;
+mod stored;
 mod threads;
 mod turns;

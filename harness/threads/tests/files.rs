@@ -33,7 +33,8 @@ fn a_failure_without_calls_can_be_pinned() {
 #[test]
 fn a_file_that_is_no_failure_of_threads_is_refused() {
     fails(counter().pin_file("missing.json"), &["cannot run: the pin missing.json is invalid"]);
-    fails(counter().pin_file("../testing/tests/nodes/older-log.json"), &["not a failure of a `Threads` test"]);
+    let of_nodes = "../../tests/data/node-pins/bc0cc689/older-log.json";
+    fails(counter().pin_file(of_nodes), &["not a failure of a `Threads` test"]);
 }
 
 #[test]

@@ -13,8 +13,20 @@ fn a_pin_repeats_its_failure_exactly_without_a_search() {
 }
 
 #[test]
+fn a_stored_schedule_catches_its_bug_without_a_search() {
+    let pin = include_str!("../../../../tests/data/thread-pins/f92a1dbb/lost-update.txt");
+    let report = fails(replay(pin, counter(add_in_two_steps)), &["is not linearizable"]);
+    assert_eq!(pin_of(&report), pin);
+    passes(only(pin, counter(add_atomically)), &[SEARCHED]);
+
+    let file = "../../tests/data/thread-pins/f92a1dbb/lost-update.json";
+    let report = fails(briefly(counter(add_in_two_steps)).max_calls(0).runs(0).pin_file(file), &["pinned in: "]);
+    assert_eq!(pin_of(&report), pin);
+}
+
+#[test]
 fn a_schedule_that_no_longer_fits_is_searched_again() {
-    let stale = "; add | add; ; 1.900>2";
+    let stale = include_str!("../../../../tests/data/thread-pins/7d092412/stale-schedule.txt");
     let report = fails(only(stale, counter(add_in_two_steps)), &["is not linearizable"]);
     assert_ne!(pin_of(&report), stale);
     passes(only(stale, counter(add_atomically)), &[SEARCHED, STALE]);

@@ -12,6 +12,7 @@ mod reference;
 mod repeating;
 mod report;
 mod schedule;
+mod stored;
 mod stores;
 mod threads;
 mod timers;

@@ -124,7 +124,7 @@ fn shrinking_requests_only_what_the_strategy_generates_in_that_state() {
 }
 
 /// Never edit this file: it stands for the pins that users have stored.
-const STORED_PIN: &str = "tests/driver/huge-item.json";
+const STORED_PIN: &str = "../../tests/data/driver-pins/58a30962/huge-item.json";
 
 #[test]
 fn a_pin_keeps_its_values_when_the_strategy_changes() {

@@ -28,7 +28,7 @@ fn a_pin_fails_until_the_code_is_mended() {
 /// Never edit this file: it stands for the pins that users have stored.
 #[test]
 fn a_stored_pin_still_catches_its_bug() {
-    let file = "tests/driver/lost-record.json";
+    let file = "../../tests/data/driver-pins/bc286b8f/lost-record.json";
     assert!(fails_with(lossy().pin_file(file), "Log diverges").contains("pinned in"));
     correct().pin_file(file).assert_ok();
 }

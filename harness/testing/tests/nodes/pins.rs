@@ -115,4 +115,4 @@ fn catches(test: Nodes<Node, Disk>, file: &Path) {
 
 const RULE: &str = "no lost decision";
 /// Never edit this file: it stands for the pins that users have stored.
-const STORED: &str = "tests/nodes/older-log.json";
+const STORED: &str = "../../tests/data/node-pins/bc0cc689/older-log.json";
