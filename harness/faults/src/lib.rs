@@ -45,8 +45,6 @@ mod verdict;
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
 pub use proofmark_scenario::Plan;
-#[doc(hidden)]
-pub use proofmark_scenario::saved::quote;
 pub use report::Report;
 pub use verdict::Verdict;
 #[cfg(unix)]
@@ -60,6 +58,7 @@ pub mod internal {
     pub use crate::campaign::search::{Campaign, Event};
     pub use crate::campaign::shrink::shrink;
     pub use crate::campaign::summary::Summary;
+    pub use proofmark_scenario::saved::quote;
 }
 
 /// Locks a mutex even after a panic, so that processes can still be killed.

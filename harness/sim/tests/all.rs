@@ -2,12 +2,12 @@
 
 mod aim;
 mod clients;
-mod compatibility;
 mod counter;
 #[cfg(all(feature = "crash-points", target_os = "linux", target_env = "gnu"))]
 mod crash_points;
 mod determinism;
 mod disks;
+mod environment;
 mod faults;
 mod files;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]

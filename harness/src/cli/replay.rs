@@ -16,8 +16,8 @@ use proofmark_registry::replay::{
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
 use proofmark_registry::{Case, InputError};
-use proofmark_report::format;
 use proofmark_report::file_in_report;
+use proofmark_report::format;
 use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The surroundings on which a program can rely: the features of tokio, real files and the addresses of hosts.
+//! The environment on which a program can rely: the features of tokio, real files and the addresses of hosts.
 
 use crate::{TIMEOUT, add_idle_client, forever, plan};
 use proofmark_sim::{Report, Simulation, Verdict, fs, net};
