@@ -90,6 +90,7 @@ skip_deep_checks() {
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the newest dependencies, and Rust 1.88; \`.ci/deep newest\` and \`oldest\` test them"
+    skip "the examples of the latest release; \`.ci/deep released_examples\` runs them against today's code"
     skip "the code for macOS; \`.ci/deep macos\` type-checks it"
     skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }

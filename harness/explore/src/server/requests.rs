@@ -161,7 +161,7 @@ impl<T: DeserializeOwned, S: Send + Sync> axum::extract::FromRequestParts<S> for
 
 /// Time limit for reading a body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
-/// Bytes of a request: as large as a counterexample's file may be.
-pub(super) const MAX_BODY_BYTES: usize = input::LARGEST as usize;
+/// Bytes of a request: enough for the largest file in Base64, rounded up to whole MiB.
+pub(super) const MAX_BODY_BYTES: usize = (input::LARGEST as usize * 4 / 3).next_multiple_of(1 << 20);
 /// Maximum time that a request waits for its turn.
 const QUEUE_TIMEOUT: Duration = Duration::from_mins(1);
