@@ -301,7 +301,7 @@ mod tests {
     fn the_parts_are_the_file_of_the_first_request_although_some_are_repeated() {
         for (seed, (keys, part_bytes)) in (0..).zip([(0, 1), (50, 1), (50, 7), (2_000, 999), (20_000, 1 << 20)]) {
             let (mut rng, mut store, now) = (Rng::with_seed(seed), store(keys), Time::default());
-            let contents = (MAGIC, 2_u8, store.changes, &store.keys, &store.leases, store.locks().save());
+            let contents = (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save());
             let mut expected = postcard::to_allocvec(&contents).unwrap();
             expected.extend(crc32fast::hash(&expected).to_le_bytes());
 

@@ -251,9 +251,8 @@ impl Model {
         let rest = (events, self.event_bytes(), self.oldest, &store.members, store.limits, &store.tail);
         assert_eq!(postcard::to_allocvec(store).unwrap(), postcard::to_extend(&rest, front.clone()).unwrap());
 
-        let (version, locks) =
-            if self.leases.keys().any(|id| *id > self.renewals) { (3, &[0, 0][..]) } else { (1, &[][..]) };
-        let mut file = [&b"PMKVSNAP"[..], &[version], &front, locks].concat();
+        // The file has version 3, and ends without a sequencer and without locks.
+        let mut file = [&b"PMKVSNAP"[..], &[3], &front, &[0, 0]].concat();
         file.extend(crc32fast::hash(&file).to_le_bytes());
         assert_eq!(crate::kv::backup::encode(store), file);
     }
