@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 #[test]
 fn each_stored_file_has_a_row_and_a_test() {
     let readme = fs::read_to_string(data("README.md")).unwrap();
-    let mut unlisted = BTreeSet::from_iter(files(&data("")));
+    let mut unlisted: BTreeSet<_> = files(&data("")).into_iter().collect();
     // The store's files have a table and tests of their own.
     unlisted.retain(|file| *file != data("README.md") && !file.starts_with(data("store")));
 

@@ -78,7 +78,9 @@ impl Client {
     /// Offers a version to all replicas, and returns the newest version of the first majority that replies.
     async fn ask_majority(&self, key: i64, version: Version) -> io::Result<Version> {
         let calls = self.0.iter().map(|address| timeout(TIMEOUT, ask(address.clone(), key, version)));
-        let (mut calls, mut replies, mut newest) = (JoinSet::from_iter(calls), 0, version);
+        let mut calls: JoinSet<_> = calls.collect();
+        let mut replies = 0;
+        let mut newest = version;
         while replies <= self.0.len() / 2 {
             let call = calls.join_next().await.ok_or_else(|| io::Error::other("no majority has replied"))?;
             if let Ok(Ok(Some(version))) = call {
