@@ -242,6 +242,7 @@ const RULE: &[Row] = &[
             "proofmark-engine",
             "proofmark-history",
             "proofmark-input",
+            "proofmark-registry",
             "proofmark-scenario",
             "quickstart",
             "quorum",

@@ -3,8 +3,8 @@
 use super::{Directory, assert_fields, data, name, read_json};
 use proofmark::registry;
 use proofmark_harness::corpus::{self, PinnedResult};
-use proofmark_harness::itf;
 use proofmark_harness::replay::{self, Replay};
+use proofmark_registry::itf;
 use serde_json::json;
 use std::fs;
 
