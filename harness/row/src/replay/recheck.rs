@@ -6,10 +6,10 @@
 use super::Replay;
 use super::rerun::Rerun;
 use crate::Subject;
+use proofmark_check::AnyModel;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::text::count;
-use proofmark_check::{AnyModel, panics};
 use proofmark_vocabulary::{Describe, Model};
 
 /// The result of a stored counterexample.
@@ -41,9 +41,7 @@ impl Recheck {
     pub fn of(subject: &dyn Subject, saved: &Saved) -> Self {
         let mut recheck = Self::with_known_actions(subject, saved);
         if matches!(recheck, Self { exact: Replay::Changed { .. }, status: Status::Passes { .. } })
-            // A subject need not implement `model`.
-            && let Ok(model) = panics::isolate(|| subject.model())
-            && let Some(status) = missing_action(&model, saved)
+            && let Some(status) = missing_action(&subject.model(), saved)
         {
             recheck.status = status;
         }
