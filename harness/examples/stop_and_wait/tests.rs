@@ -30,10 +30,7 @@ fn every_bug_is_noticed_as_it_says() {
     for mutant in &system.cluster.mutants {
         let case = mutants::case(&system.cluster, mutant).unwrap();
         let explored = mutants::judge(&system.cluster, mutant, &case, &Options::default(), &()).unwrap();
-        for result in explored
-            .into_iter()
-            .chain(mutants::judge_by_links(&system.links.offered(), system, mutant, 1, true, &()).unwrap().unwrap())
-        {
+        for result in explored.into_iter().chain(mutants::judge_by_links(system, mutant, 1, &()).unwrap().unwrap()) {
             assert!(result.foreseen, "{} by {}: {:?}, by {:?}", result.mutant, result.link, result.verdict, result.by);
         }
     }

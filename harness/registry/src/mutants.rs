@@ -172,16 +172,29 @@ fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
     verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
-/// Judges a mutant of a system's code by those of these links that use simulated runs or model-driven tests. Returns
-/// `None` if the user stopped them.
+/// Judges a mutant of a system's code by its links that use simulated runs or model-driven tests. Returns `None` if the
+/// user stopped them.
 ///
 /// Links that check simulated runs are repeated with different seeds. The number of seeds up to the first kill measures
-/// their strength. The verdict is that of the first repetition. Without `shrink`, which takes longer than finding the
-/// counterexamples, their length is not known.
+/// their strength. The verdict is that of the first repetition.
 ///
 /// # Errors
 /// If the mutant is unknown.
 pub fn judge_by_links(
+    system: &SystemEntry,
+    mutant: &MutantEntry,
+    repetitions: u64,
+    watch: &dyn Watch,
+) -> Result<Option<Vec<MutantResult>>, InputError> {
+    judge_by_some_links(&system.links.offered(), system, mutant, repetitions, true, watch)
+}
+
+/// Judges a mutant as [`judge_by_links`] does, but only by these links. Without `shrink`, which takes longer than
+/// finding the counterexamples, their length is not known.
+///
+/// # Errors
+/// If the mutant is unknown.
+pub fn judge_by_some_links(
     links: &[Link],
     system: &SystemEntry,
     mutant: &MutantEntry,

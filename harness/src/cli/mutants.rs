@@ -241,7 +241,7 @@ fn plant_in_code(
     let label = format!("{} with {} planted", system.name, mutant.name);
     let watcher = session.watcher(label.clone());
     let (repetitions, shrink) = (effort.repetitions(), effort == Effort::Measure);
-    let judged = panics::catch(|| mutants::judge_by_links(&links, system, mutant, repetitions, shrink, &watcher));
+    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, repetitions, shrink, &watcher));
     drop(watcher);
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);
