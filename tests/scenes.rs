@@ -342,7 +342,8 @@ fn is_drawn(row: &ModelEntry) {
     assert_eq!(seen.processes, !nobody, "whether {name} tells of processes");
     assert!(nobody || seen.not_taken() == never_taken(name), "{name}: {:?}", seen.not_taken());
     let whole = seen.claims.iter().filter(|((_, kind), parts)| *kind != "can" && !**parts).map(|((claim, _), _)| claim);
-    let listed = WHOLE.iter().filter(|(model, _)| *model == name).flat_map(|(_, claims)| *claims);
+    let listed: BTreeSet<_> =
+        WHOLE.iter().filter(|(model, _)| *model == name).flat_map(|(_, claims)| *claims).collect();
     assert!(whole.clone().eq(listed), "{name}: {:?}", whole.collect::<Vec<_>>());
     let with_parts = seen.claims.iter().filter(|(_, parts)| **parts).map(|((claim, _), _)| *claim);
     let late: BTreeSet<_> = LATE.iter().filter(|(model, _)| *model == name).flat_map(|(_, claims)| *claims).collect();

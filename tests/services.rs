@@ -75,13 +75,13 @@ fn a_seed_determines_the_recording_of_a_violation() {
 #[test]
 fn a_simulated_failure_has_its_rule_a_shrunk_plan_and_a_command_that_repeats_it() {
     let here = tempdir().unwrap();
-    let output = run(here.path(), "conform kv --mutant reads-locally --link client-histories", 12);
+    let output = run(here.path(), "conform kv --mutant compares-early --link client-histories", 12);
     let (_, report) = output.split_once("violated: operations are linearizable").unwrap();
     let (_, plan) = report.split_once("shrunk to ").unwrap();
     let counts: Vec<u32> = plan.lines().next().unwrap().split(' ').filter_map(|word| word.parse().ok()).collect();
-    // This run needs a fault that leaves a node behind.
+    // This run needs a crash of followers.
     assert!((1..counts[1] / 2).contains(&counts[0]), "{output}");
-    assert!(plan.contains("leader") && plan.contains("/shrunk-client-histories"), "{output}");
+    assert!(plan.contains("crash of follower") && plan.contains("/shrunk-client-histories"), "{output}");
     let (_, command) = plan.trim_end().split_once("reproduce: proofmark ").unwrap();
     assert!(run(here.path(), command, 12).ends_with(report));
 }

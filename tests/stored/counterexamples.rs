@@ -69,6 +69,19 @@ fn each_state_is_still_the_models() {
 }
 
 #[test]
+fn states_lose_the_field_that_the_code_has_lost() {
+    let file = data("counterexamples/f92a1dbb/distributed-transactions.cluster-4ece839b0f.json");
+    assert!(fs::read_to_string(&file).unwrap().contains("uses_version_4"));
+
+    let registry = registry();
+    let (saved, case) = replay::load(&registry, &file).unwrap();
+    assert_eq!(saved.steps.len(), read_json(&file)["steps"].as_array().unwrap().len());
+    let replayed = case.subject.replay(&saved);
+    assert!(matches!(replayed, Replay::Reproduced(_)), "{replayed:?}");
+    assert_eq!(corpus::judge(&registry, &file).unwrap(), PinnedResult::Holds);
+}
+
+#[test]
 fn replay_reports_the_violation() {
     for &(file, property, code) in SAVED.iter().chain(ITF) {
         let stored = read_json(&data(file));

@@ -1,6 +1,7 @@
 //! Reads a stored counterexample or a script, and replays it on the model of a registry that it names.
 
 mod load;
+mod migrate;
 
 pub(crate) use load::{Spans, model_of, read};
 pub use load::{load, parse_named};

@@ -3,6 +3,8 @@
 use super::ExplorerState;
 use crate::view::{CounterexampleView, KeptRow, KeptView, RunView, StartView};
 use crate::{RequestError, export};
+use proofmark_check::counterexample_file::current_name;
+use proofmark_check::panics;
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
 use proofmark_registry::internal::unchecked::Unchecked;
@@ -18,7 +20,8 @@ impl ExplorerState {
         let mut rows: BTreeMap<String, KeptRow> = BTreeMap::new();
         for id in self.store.ids() {
             let saved = input::read(&self.store.path(&id)).ok();
-            if let Some(saved) = saved.and_then(|text| serde_json::from_str::<Saved>(&text).ok()) {
+            if let Some(mut saved) = saved.and_then(|text| serde_json::from_str::<Saved>(&text).ok()) {
+                saved.property = self.current_property(&saved).to_owned();
                 rows.insert(id.clone(), self.kept_row(id, &saved));
             }
         }
@@ -26,6 +29,17 @@ impl ExplorerState {
             rows.insert(id.clone(), self.kept_row(id.clone(), saved));
         }
         KeptView { counterexamples: rows.into_values().collect() }
+    }
+
+    /// Returns today's name of a stored property, or the stored name if this program cannot build the file's model.
+    fn current_property<'a>(&self, saved: &'a Saved) -> &'a str {
+        let claims = panics::catch(|| {
+            let entry = self.registry.find(&saved.model).ok()?;
+            let case = entry.case(Some(&saved.bound), &saved.settings(), saved.mutant.as_deref()).ok()?;
+            Some(case.subject.claims())
+        });
+        let claims = claims.unwrap_or_default().unwrap_or_default();
+        current_name(&saved.property, claims.iter().map(|claim| claim.name))
     }
 
     fn kept_row(&self, id: String, saved: &Saved) -> KeptRow {
@@ -96,7 +110,7 @@ impl ExplorerState {
         }
         let Recheck { exact: replayed, status } = Recheck::of(&*case.subject, &saved);
         let (verdict, words) = match &replayed {
-            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", &saved.property)),
+            Replay::Reproduced(_) => ("reproduced", format!("`{}` is violated", saved.property)),
             Replay::Harmless(_) if saved.property.is_empty() => {
                 ("allowed", "the steps violate no safety property".to_owned())
             }
@@ -107,7 +121,7 @@ impl ExplorerState {
                 format!("model changed at step {step}: {}", replay::departed(&saved, *step, departure).join(" ")),
             ),
         };
-        let still_fails = format!("the file's actions still violate `{}`", &saved.property);
+        let still_fails = format!("the file's actions still violate `{}`", saved.property);
         let (verdict, words) = match (status, &replayed) {
             (Status::Fails(_), Replay::Changed { .. }) => (verdict, format!("{still_fails}; {words}")),
             (Status::Fails(_), Replay::Harmless(_) | Replay::Undecided(_)) => ("changed", still_fails),

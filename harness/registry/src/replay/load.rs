@@ -1,5 +1,6 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
+use super::migrate::remove_lost_flags;
 use crate::internal::unchecked::{is_of_crash_points, needs_test};
 use crate::internal::{Recheck, Status, driver};
 use crate::itf;
@@ -50,6 +51,7 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
     let (mut saved, spans) = read(text)?;
     let entry = model_of(registry, &saved).map_err(|error| Wrong::from_input_error(&error, spans.model))?;
     entry.name.clone_into(&mut saved.model);
+    remove_lost_flags(&mut saved);
 
     entry.bound(Some(&saved.bound)).map_err(|error| Wrong::from_input_error(&error, spans.bound))?;
     if let Some(mutant) = &saved.mutant {

@@ -186,6 +186,7 @@ fn a_script_goes_round_once_and_may_begin_with_a_mark() {
     let said = refused("model: clock\nfor ever:\n\"tick\"\nfor ever:\n");
     assert!(said.contains("duplicate `for ever:`") && said.contains("x.behaviour:4:1"), "{said}");
     assert_eq!(refused("\u{feff}model: clock\n\"tick\"\n"), "");
+    assert!(refused("model: clock\n\u{feff}\"tick\"\n").contains("a byte-order mark follows the start"));
 }
 
 /// The error for an invalid value or for inconsistent constants names the cause.

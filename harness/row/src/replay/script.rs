@@ -167,6 +167,9 @@ pub(super) fn split(text: &str) -> Result<(Header<'_>, Vec<Line>), Wrong> {
             let what = format!("this script is longer than the limit of {MAX_LINES} lines");
             return Err(wrong(text, what, "end it before this line", line));
         }
+        if line.contains('\u{feff}') {
+            return Err(wrong(text, "a byte-order mark follows the start of the file".to_owned(), "remove it", line));
+        }
         let parts = line.split_once(':').map(|(key, value)| (key, value.trim()));
         match parts.filter(|(key, _)| KEYS.contains(key)) {
             Some((key, _)) if !lines.is_empty() => {
