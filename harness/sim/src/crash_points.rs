@@ -98,8 +98,8 @@ mod timers;
 
 pub use coverage::Coverage;
 
-use crate::Durability;
 use faults::{Faults, KINDS};
+use proofmark_disk::Durability;
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};
 use proofmark_scenario::FaultKind;

@@ -1,6 +1,5 @@
 //! The settings of a test, and the ways to run, repeat and shrink a plan.
 
-use crate::Durability;
 use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
@@ -11,6 +10,7 @@ use crate::kernel::fs::disk::DEFAULT_SETTINGS;
 use crate::kernel::world::Options;
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::{self, Pace};
+use proofmark_disk::Durability;
 use proofmark_scenario::run::Coverage;
 use proofmark_scenario::saved;
 use proofmark_scenario::search::{find_first, processors};

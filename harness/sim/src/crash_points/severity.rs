@@ -5,7 +5,6 @@ use super::failure::{Crash, Failure};
 use super::groups::Filter;
 use super::search::{Search, Stop};
 use super::{Options, shrink};
-use crate::Durability;
 use std::fmt::{self, Display};
 use std::sync::Arc;
 
