@@ -92,7 +92,7 @@ fn no_general_claim_of_progress_holds_beside_a_permanent_deadlock() {
     let judged = check(&case("lock-table", None, "", Some("rwlock-upgradable-deadlock")));
     for claim in [
         "every deadlock is resolved",
-        "every waiter is granted",
+        "waiter 0 is granted, times out or is cancelled",
         "waiter 1 is granted, times out or is cancelled",
         "waiter 2 is granted, times out or is cancelled",
         "a released lock",
