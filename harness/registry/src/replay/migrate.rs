@@ -21,7 +21,7 @@ fn remove_flag(value: &mut Value, flag: &str) {
         Value::Boolean(_) | Value::Integer(_) => {}
         // Records on a disk are shown as `Debug` text.
         Value::Text(text) => {
-            *text = text.replace(&format!("{flag}: false, "), "").replace(&format!("{flag}: true, "), "")
+            *text = text.replace(&format!("{flag}: false, "), "").replace(&format!("{flag}: true, "), "");
         }
         Value::Set(members) => {
             for mut member in mem::take(members) {
