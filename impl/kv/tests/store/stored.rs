@@ -56,7 +56,7 @@ async fn each_data_directory_opens_whole_and_takes_writes() {
     assert_lists_all("directories", DIRECTORIES.map(|(name, _)| name));
     // The nodes connect to their stored peer, so the test takes its place.
     let _peer = wait_for(async || TcpListener::bind(STORED_PEER).await.ok()).await;
-    run_all(DIRECTORIES.map(async |(name, protocol)| {
+    run_all(DIRECTORIES.into_iter().map(async |(name, protocol)| {
         let (shell, at) = (Shell::new(&[]), address());
         unpack(name, shell.directory.path());
         let mut found = open_and_continue(&shell, &at, "", protocol).await;
@@ -75,7 +75,7 @@ async fn each_data_directory_opens_whole_and_takes_writes() {
 #[tokio::test]
 async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
     assert_lists_all("snapshots", RESTORES.map(|(name, ..)| name));
-    run_all(RESTORES.map(async |(name, flags, protocol)| {
+    run_all(RESTORES.into_iter().map(async |(name, flags, protocol)| {
         let at = address();
         let shell = Shell::new(std::slice::from_ref(&at));
         // The stored settings expect the snapshot files in this place.
