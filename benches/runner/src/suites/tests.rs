@@ -16,32 +16,32 @@ struct Allowed {
     others: &'static str,
 }
 
-const CHECKER: &str = "check child shrink vocabulary";
+const CHECKER: &str = "check child shrink text vocabulary";
 const IMPL: &str = "core impl protocols ring-core";
 const SERVERS: &str = "core impl protocols ring-core test-support";
 
 const ALLOWED: &[Allowed] = &[
     Allowed {
         suite: "check",
-        ours: "check child shrink vocabulary input row model-parts model-problems model-two-phase-commit",
+        ours: "check child shrink text vocabulary input row model-parts model-problems model-two-phase-commit",
         others: "stateright",
     },
     Allowed { suite: "plain", ours: CHECKER, others: "stateright" },
     Allowed { suite: "unoptimised", ours: CHECKER, others: "stateright" },
     Allowed { suite: "actors", ours: CHECKER, others: "stateright" },
-    Allowed { suite: "large", ours: "input vocabulary", others: "stateright" },
+    Allowed { suite: "large", ours: "input text vocabulary", others: "stateright" },
     Allowed {
         suite: "driver",
-        ours: "check child engine shrink testing vocabulary",
+        ours: "check child engine shrink testing text vocabulary",
         others: "proptest-state-machine stateright",
     },
     Allowed {
         suite: "history",
-        ours: "check child history linearizability shrink vocabulary",
+        ours: "check child history linearizability shrink text vocabulary",
         others: "stateright todc-utils",
     },
-    Allowed { suite: "linearizability", ours: "history linearizability shrink", others: "porcupine-rs" },
-    Allowed { suite: "transactions", ours: "history linearizability shrink", others: "adya" },
+    Allowed { suite: "linearizability", ours: "history linearizability shrink text", others: "porcupine-rs" },
+    Allowed { suite: "transactions", ours: "history linearizability shrink text", others: "adya" },
     Allowed { suite: "replication", ours: "core protocols", others: "omnipaxos raft" },
     Allowed { suite: "log", ours: IMPL, others: "okaywal raft-engine redb tokio" },
     Allowed { suite: "cluster", ours: IMPL, others: "openraft rustls tokio" },
