@@ -175,6 +175,6 @@ test("a stored link finds a property that has been renamed since", async ({ page
   await open(page, "model=consensus&watch=chosen is stable");
   await linkOf(page, /watch=a.{1,3}chosen.{1,3}value.{1,3}never.{1,3}changes/);
 
-  await open(page, "model=lease-lock&story=can:the lock can come free");
-  await linkOf(page, /story=can.{1,3}the.{1,3}lock.{1,3}can.{1,3}become.{1,3}free/);
+  await open(page, "model=lease-lock&story=can:can pass the lock on");
+  await linkOf(page, /story=can.{1,3}the.{1,3}resource.{1,3}can.{1,3}serve/);
 });
