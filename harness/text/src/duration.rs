@@ -30,7 +30,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
 /// Parses a duration that must not be zero, such as a timeout or a period.
 ///
 /// # Errors
-/// Those of [`parse_duration`], or if it is zero.
+/// If [`parse_duration`] refuses the text, or the duration is zero.
 pub fn parse_positive_duration(text: &str) -> Result<Duration, String> {
     let zero = || format!("the time must be more than 0, which does not mean no limit; {DURATION_FORM}");
     Some(parse_duration(text)?).filter(|time| !time.is_zero()).ok_or_else(zero)
