@@ -4,7 +4,7 @@
 //!
 //! 1. [`Storage::open`] reads the data directory. If that is new, [`Blank::initialize`] gives it an identity.
 //! 2. [`Driver::recover`] rebuilds the node from the storage.
-//! 3. [`Tcp::start`] accepts peers and clients for the driver's [`Handle`].
+//! 3. [`Tcp::start`] accepts peers and clients for the driver's [`Handle`]. Beyond loopback, it needs [`Tls`].
 //! 4. [`Driver::run`] runs the node until it is told to stop or its disk fails. It consumes the driver, so a node can
 //!    only continue after another recovery.
 //!
@@ -106,6 +106,7 @@ pub use tls::Tls;
 use crate::replicated::Service;
 use crate::wal;
 use proofmark_core::NodeId;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 /// The reason why a node cannot start or continue.
@@ -123,6 +124,15 @@ pub enum Error {
         /// The problem.
         problem: String,
     },
+    /// The listener is not on loopback, and [`TcpOptions`] has neither `tls` nor `insecure`.
+    #[error(
+        "refusing to listen on {0} without TLS, because anyone who can connect could read and change all data; set \
+         `TcpOptions::tls`, listen on a loopback address, or accept the risk with `TcpOptions::insecure`"
+    )]
+    Insecure(SocketAddr),
+    /// The listener cannot be used.
+    #[error("cannot find the address of the listener: {0}")]
+    Listener(std::io::Error),
     /// The node could not write its records.
     #[error("the node has stopped, because it cannot write to its disk: {0}")]
     Disk(#[from] std::io::Error),

@@ -6,6 +6,7 @@ mod clusters;
 mod coordinator;
 mod driver;
 mod handshakes;
+mod listeners;
 mod lock_service;
 mod nodes;
 mod planted;

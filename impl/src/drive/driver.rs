@@ -183,24 +183,32 @@ impl<S: Service> Driver<S> {
     /// as safe as a crash.
     ///
     /// # Errors
+    /// If the network has refused to start, as [`Tcp`](super::Tcp) does beyond loopback without TLS. The node has then
+    /// taken no step.
+    ///
     /// If a write or a sync fails. Neither is tried again: the system may have dropped the data and report success.
     pub async fn run(mut self, mut network: impl Network<S>, stop: impl Future<Output = ()>) -> Result<(), Error> {
-        self.observe(|observer| observer.started(&self.node));
-        self.tick(&mut network);
-        let mut result = tokio::select! {
-            biased;
-            result = self.run_until(&mut network, |_| false) => result,
-            () = stop => Ok(()),
+        let result = match network.check_started() {
+            Ok(()) => self.serve(&mut network, stop).await.map_err(Error::Disk),
+            refusal => refusal,
         };
-        if result.is_ok() {
-            result = self.shut_down(&mut network).await;
-        }
         drop(network);
         if let Some(disk) = self.disk.take() {
             disk.close().await;
         }
         self.handle.admission.close().await;
-        Ok(result?)
+        result
+    }
+
+    async fn serve(&mut self, network: &mut dyn Network<S>, stop: impl Future<Output = ()>) -> io::Result<()> {
+        self.observe(|observer| observer.started(&self.node));
+        self.tick(network);
+        tokio::select! {
+            biased;
+            result = self.run_until(network, |_| false) => result?,
+            () = stop => {}
+        }
+        self.shut_down(network).await
     }
 
     async fn shut_down(&mut self, network: &mut dyn Network<S>) -> io::Result<()> {

@@ -36,6 +36,14 @@ pub trait Host: Sync {
 pub trait Listener: Send + Sync {
     /// Waits for a connection, and returns it with the address of the other side.
     fn accept(&self) -> IoFuture<'_, (Box<dyn Stream>, SocketAddr)>;
+
+    /// Returns the address on this machine. A simulated listener has none, so nobody outside can reach it.
+    ///
+    /// # Errors
+    /// If the operating system does not tell it.
+    fn real_address(&self) -> io::Result<Option<SocketAddr>> {
+        Ok(None)
+    }
 }
 
 /// A connection with or without TLS.
@@ -126,6 +134,10 @@ impl Listener for TcpListener {
                 }
             }
         })
+    }
+
+    fn real_address(&self) -> io::Result<Option<SocketAddr>> {
+        self.local_addr().map(Some)
     }
 }
 

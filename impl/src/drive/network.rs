@@ -1,6 +1,6 @@
 //! The network, as a driver sees it.
 
-use super::Handle;
+use super::{Error, Handle};
 use crate::failure_detector;
 use crate::replicated::Service;
 use proofmark_core::NodeId;
@@ -10,6 +10,14 @@ use std::time::Duration;
 
 /// Carries a node's messages to the [`Handle`] of another node. No method may block.
 pub trait Network<S: Service>: Send {
+    /// Checks that the network has started. [`Driver::run`](super::Driver::run) calls it before the node's first step.
+    ///
+    /// # Errors
+    /// The reason why the node must not run. By default there is none.
+    fn check_started(&mut self) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Sends a message. It may be lost.
     fn send(&mut self, to: NodeId, message: S::Message);
 

@@ -4,7 +4,7 @@ use super::admission::Admission;
 use super::host::Listener;
 use super::progress::{Receipt, Transfers};
 use super::wire::{Reader, Wire};
-use super::{Backoff, Bug, ClusterId, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
+use super::{Backoff, Bug, ClusterId, Error, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
 use crate::replicated::Service;
 use crate::{Planted, failure_detector};
 use parking_lot::Mutex;
@@ -12,6 +12,7 @@ use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -27,6 +28,8 @@ pub struct Tcp<S: Service> {
     links: BTreeMap<NodeId, Link<S::Message>>,
     tasks: JoinSet<()>,
     dropped: metrics::Counter,
+    /// The reason why the listener was closed at the start, until the driver takes it.
+    refusal: Option<Error>,
 }
 
 /// The settings of a node's network.
@@ -37,6 +40,8 @@ pub struct TcpOptions {
     pub addresses: BTreeMap<NodeId, String>,
     /// The certificates. Without them, anyone who can connect can act as a client or as a peer.
     pub tls: Option<Tls>,
+    /// Whether the node may listen beyond loopback without certificates. By default it refuses to start.
+    pub insecure: bool,
     /// The number of client connections at which a new one replaces an idle one, or is rejected.
     pub max_clients: usize,
     /// The same for further connections that are [reserved](super::Connection::open_as_operator) for operators and for
@@ -99,11 +104,12 @@ enum Marker {
 }
 
 impl TcpOptions {
-    /// Returns settings without TLS, for up to 1,024 clients, 48 operators, 256 peers and 256 handshakes.
+    /// Returns settings for loopback, without TLS, for up to 1,024 clients, 48 operators, 256 peers and 256 handshakes.
     pub fn new(addresses: BTreeMap<NodeId, String>) -> Self {
         Self {
             addresses,
             tls: None,
+            insecure: false,
             max_clients: 1_024,
             max_operators: 48,
             max_peers: 256,
@@ -111,10 +117,22 @@ impl TcpOptions {
             planted: Planted::none(),
         }
     }
+
+    /// Checks that a node may listen on an address. [`Tcp::start`] does that too.
+    ///
+    /// # Errors
+    /// If other machines could connect to it without a certificate, unless `insecure` is set.
+    pub fn check_listener(&self, address: SocketAddr) -> Result<(), Error> {
+        let is_loopback = address.ip().to_canonical().is_loopback();
+        if is_loopback || self.tls.is_some() || self.insecure { Ok(()) } else { Err(Error::Insecure(address)) }
+    }
 }
 
 impl<S: Service> Tcp<S> {
     /// Accepts peers and clients for a node. It must be called within a tokio runtime.
+    ///
+    /// A listener that [`TcpOptions::check_listener`] refuses is closed before it accepts a connection, and
+    /// [`Driver::run`](super::Driver::run) returns the error.
     pub fn start(listener: TcpListener, handle: Handle<S>, identity: &Identity, options: TcpOptions) -> Self {
         Self::start_on(Box::new(listener), handle, identity, options)
     }
@@ -138,12 +156,25 @@ impl<S: Service> Tcp<S> {
             incarnation: OnceLock::new(),
         });
         let mut tasks = JoinSet::new();
-        tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span());
-        Self { shared, links: BTreeMap::new(), tasks, dropped: metrics::counter!("proofmark_dropped_messages_total") }
+        let refusal = match listener.real_address() {
+            Ok(address) => address.and_then(|address| shared.options.check_listener(address).err()),
+            Err(error) => Some(Error::Listener(error)),
+        };
+        match &refusal {
+            // A program that has spawned its driver may not look at the result for a long time.
+            Some(refusal) => tracing::error!("{refusal}"),
+            None => drop(tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span())),
+        }
+        let dropped = metrics::counter!("proofmark_dropped_messages_total");
+        Self { shared, links: BTreeMap::new(), tasks, dropped, refusal }
     }
 }
 
 impl<S: Service> Network<S> for Tcp<S> {
+    fn check_started(&mut self) -> Result<(), Error> {
+        self.refusal.take().map_or(Ok(()), Err)
+    }
+
     fn send(&mut self, to: NodeId, message: S::Message) {
         if self.links.get(&to).is_none_or(|link| link.queue.try_send(Frame::Message(message)).is_err()) {
             self.dropped.increment(1);
