@@ -31,6 +31,8 @@ mod directory;
 mod error;
 mod file_system;
 mod format;
+mod identity;
+mod mark;
 #[cfg(feature = "drive")]
 mod peers;
 mod pool;
@@ -52,6 +54,8 @@ use std::sync::atomic::Ordering;
 pub use bug::Bug;
 pub use error::{Damage, Error};
 pub use file_system::{Disk, File, FileSystem, Lock};
+pub use identity::FileId;
+pub use mark::CopyEvidence;
 pub use snapshot::SnapshotWriter;
 
 #[cfg(feature = "coordinator")]
@@ -59,9 +63,11 @@ pub(crate) use directory::MAX_SEGMENT_BYTES;
 pub(crate) use format::Position;
 #[cfg(feature = "drive")]
 pub(crate) use peers::PeersFile;
+pub(crate) use recovery::IfCopied;
 
 use crate::Planted;
 use directory::Directory;
+use mark::Marking;
 use recovery::Repaired;
 use segment::Segment;
 use spare::Spare;
@@ -72,6 +78,8 @@ pub struct Wal {
     directory: Arc<Directory>,
     tail: Segment,
     spare: Spare,
+    /// Start of the frames after the snapshot, at the time of recovery.
+    start: Position,
 }
 
 impl Wal {
@@ -79,25 +87,83 @@ impl Wal {
     ///
     /// # Errors
     ///
-    /// Fails if the log is in use, damaged or of an unknown version, and changes no file in these cases. Also fails on
-    /// an I/O error, and if there is no space for a new log. An existing log opens on a full disk.
+    /// Fails if the log is in use, damaged, a copy or of an unknown version, and changes no file in these cases. Also
+    /// fails on an I/O error, and if there is no space for a new log. An existing log opens on a full disk.
     pub fn open(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
+        Self::open_and_collect(directory, options, IfCopied::Refuse)
+    }
+
+    /// Does the same as [`Self::open`], but also opens a copy, which may lack synced frames. Ask
+    /// [`Self::copy_evidence`] whether it is one. It stays a copy until [`Self::accept_copy`] is called.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::open`], but never with [`Error::Copied`].
+    pub fn open_even_if_copied(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
+        Self::open_and_collect(directory, options, IfCopied::Open)
+    }
+
+    fn open_and_collect(directory: &Path, options: Options, if_copied: IfCopied) -> Result<(Self, Recovered), Error> {
         let mut frames = Vec::new();
-        let (wal, recovered, _) = Self::open_with(directory, options, &mut |frame| frames.push(frame.to_vec()))?;
+        let (wal, recovered, _) =
+            Self::recover(directory, options, if_copied, &mut |frame| frames.push(frame.to_vec()))?;
         Ok((wal, Recovered { frames, ..recovered }))
     }
 
     /// Does the same as [`Self::open`], but passes the frames to `take` instead of keeping them in memory. Also
     /// returns the position of the first one.
+    #[cfg(feature = "drive")]
     pub(crate) fn open_with(
         directory: &Path,
         options: Options,
         take: &mut dyn FnMut(&[u8]),
     ) -> Result<(Self, Recovered, Position), Error> {
+        Self::recover(directory, options, IfCopied::Refuse, take)
+    }
+
+    fn recover(
+        directory: &Path,
+        options: Options,
+        if_copied: IfCopied,
+        take: &mut dyn FnMut(&[u8]),
+    ) -> Result<(Self, Recovered, Position), Error> {
         let directory = Arc::new(Directory::open(directory, options)?);
-        let Repaired { start, tail, spare, recovered } = recovery::recover(&directory, take)?;
+        let Repaired { start, tail, spare, recovered } = recovery::recover(&directory, if_copied, take)?;
         let spare = Spare::new(Arc::clone(&directory), tail.end().segment + 1, spare)?;
-        Ok((Self { directory, tail, spare }, recovered, start))
+        Ok((Self { directory, tail, spare, start }, recovered, start))
+    }
+
+    /// Returns the reason why the files count as a copy, if they do.
+    pub fn copy_evidence(&self) -> Option<CopyEvidence> {
+        match *self.directory.marking.lock() {
+            Marking::Copy(evidence) => Some(evidence),
+            Marking::Original(_) | Marking::Unmarked => None,
+        }
+    }
+
+    /// Makes a copy the original, durably. A later copy of it is noticed again. Does nothing if the log is no copy.
+    ///
+    /// # Errors
+    ///
+    /// After [`Error::Full`] the log is usable, and still a copy. Other errors poison it.
+    pub fn accept_copy(&mut self) -> Result<(), Error> {
+        self.directory.check_poison()?;
+        if self.copy_evidence().is_none() {
+            return Ok(());
+        }
+        mark::create(&self.directory, self.start.progress())
+    }
+
+    /// Records how far the log is synced, so that a restore of earlier files into this directory is noticed even after
+    /// a crash. Costs one rename and no sync, or nothing if no frame has been synced since. Call it about once a second.
+    ///
+    /// The log does this by itself when it is opened and dropped, and for each snapshot and each new segment.
+    ///
+    /// # Errors
+    ///
+    /// An error poisons the log. Lack of space is none: the mark then stays where it is.
+    pub fn advance_mark(&mut self) -> Result<(), Error> {
+        mark::advance(&self.directory, None)
     }
 
     /// Reads the frames that recovery has found again. Call it before the first append.
@@ -170,6 +236,13 @@ impl Wal {
         self.tail = next;
         self.spare.prepare();
         Ok(())
+    }
+}
+
+impl Drop for Wal {
+    fn drop(&mut self) {
+        // A mark that stays behind is only weaker evidence.
+        let _ = self.advance_mark();
     }
 }
 

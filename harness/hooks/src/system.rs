@@ -250,6 +250,8 @@ pub struct Status {
     pub length: Option<u64>,
     /// The time of all its changes, since 1970.
     pub time: Duration,
+    /// The time of its creation, since 1970.
+    pub birth: Duration,
 }
 
 /// A change at a path.

@@ -2,14 +2,15 @@
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name};
+use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name, Position, Progress};
+use super::mark::Marking;
 use super::pool::Pool;
-use super::{Bug, Damage, Error, File, FileSystem, Lock, Options};
+use super::{Bug, CopyEvidence, Damage, Error, File, FileId, FileSystem, Lock, Options};
 use crate::Planted;
 
 /// State that the log shares with preallocation and the snapshot writer. The lock is held until all three are done.
@@ -22,6 +23,9 @@ pub(super) struct Directory {
     /// Whether an append waits for the next segment.
     pub is_segment_awaited: AtomicBool,
     pub pool: Pool,
+    pub marking: Mutex<Marking>,
+    /// End of the durable frames.
+    pub synced: Arc<AtomicU64>,
     path: PathBuf,
     poison: OnceLock<Error>,
     /// Serializes directory syncs, so that one thread cannot unknowingly retry the failed sync of another.
@@ -49,6 +53,8 @@ impl Directory {
             has_snapshot_writer: AtomicBool::new(false),
             is_segment_awaited: AtomicBool::new(false),
             pool: Pool::default(),
+            marking: Mutex::default(),
+            synced: Arc::default(),
             path: path.into(),
             poison: OnceLock::new(),
             syncing: Mutex::new(()),
@@ -58,6 +64,20 @@ impl Directory {
 
     pub(super) fn path(&self, name: Name) -> PathBuf {
         self.path.join(name.to_string())
+    }
+
+    pub(super) fn synced(&self) -> Progress {
+        self.synced.load(Ordering::Acquire)
+    }
+
+    pub(super) fn set_synced(&self, end: Position) {
+        self.synced.store(end.progress(), Ordering::Release);
+    }
+
+    /// Returns the identity of a file, or without a name that of the directory.
+    pub(super) fn identify(&self, name: Option<Name>) -> Result<Option<FileId>, Error> {
+        let path = name.map_or_else(|| self.path.clone(), |name| self.path(name));
+        self.file_system.identify(&path).map_err(|cause| self.poison("identify", &path, None, cause))
     }
 
     /// Lists the log's own files.
@@ -81,6 +101,35 @@ impl Directory {
             Err(HeaderError::Invalid) => Err(self.corrupt(name, 0, Damage::Header)),
             Err(HeaderError::Version(version)) => Err(Error::UnknownVersion { path, version }),
         }
+    }
+
+    /// Returns the verified data of a file that [`Self::write_small`] has written.
+    pub(super) fn read_small(&self, name: Name) -> Result<Vec<u8>, Error> {
+        let (header, mut data) = self.read(name)?;
+        data.drain(..FILE_HEADER_BYTES);
+        if crc32fast::hash(&data) != header.data_checksum {
+            return Err(self.corrupt(name, FILE_HEADER_BYTES, Damage::Checksum));
+        }
+        Ok(data)
+    }
+
+    /// Creates or replaces a file that has data and a checksum, but no position.
+    pub(super) fn write_small(&self, name: Name, data: &[u8]) -> Result<(), Error> {
+        let header = FileHeader {
+            data_checksum: crc32fast::hash(data),
+            file_bytes: FILE_HEADER_BYTES + data.len(),
+            start: Position { segment: 0, salt: 0, offset: 0 },
+        };
+        self.create(name, &header, &|out| out.write_all(data)).map(drop)
+    }
+
+    /// Creates an empty file durably.
+    pub(super) fn create_empty(&self, name: Name) -> Result<(), Error> {
+        let write = || {
+            let mut file = self.file_system.create(&self.path(name))?;
+            file.sync().map(|()| file)
+        };
+        self.install(name, name, write).map(drop)
     }
 
     /// Creates or replaces a file atomically and durably. Lack of space empties the pool; other errors poison the log.
@@ -171,6 +220,10 @@ impl Directory {
 
     pub(super) fn check_poison(&self) -> Result<(), Error> {
         self.poison.get().map_or(Ok(()), |error| Err(error.clone()))
+    }
+
+    pub(super) fn copied(&self, evidence: CopyEvidence) -> Error {
+        Error::Copied { path: self.path.clone(), evidence }
     }
 
     pub(super) fn corrupt(&self, name: Name, offset: usize, damage: Damage) -> Error {

@@ -4,8 +4,8 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::MAX_FRAME_BYTES;
 use super::format::VERSION;
+use super::{CopyEvidence, MAX_FRAME_BYTES};
 
 /// A failure of the write-ahead log. The message includes the cause.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -44,6 +44,17 @@ pub enum Error {
     Missing {
         /// Missing segment.
         path: PathBuf,
+    },
+    /// The files are a copy, so they may lack frames that were synced.
+    #[error(
+        "{path} is a copy ({evidence}), so it may lack synced frames; open the original, or call `Wal::accept_copy` \
+         after `Wal::open_even_if_copied` if the copy is current"
+    )]
+    Copied {
+        /// Directory of the log.
+        path: PathBuf,
+        /// Reason why it counts as a copy.
+        evidence: CopyEvidence,
     },
     /// A file has an intact header of another format version.
     #[error("{path} has format version {version}, but this program reads {VERSION}; use the release that wrote it")]

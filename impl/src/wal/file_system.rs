@@ -7,6 +7,8 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::{fs, thread};
 
+use super::{FileId, identity};
+
 /// Files, and the two other sources of nondeterminism that a simulation must replace: threads and random numbers.
 pub trait FileSystem: Send + Sync + Debug {
     /// Creates a directory and its ancestors durably, unless they exist.
@@ -62,6 +64,16 @@ pub trait FileSystem: Send + Sync + Debug {
     /// # Errors
     /// Fails like `unlink`.
     fn remove(&self, path: &Path) -> io::Result<()>;
+
+    /// Returns the identity of a file or a directory. By default there is none, and the log then neither keeps a mark
+    /// nor notices a copy. So a wrapper of [`Disk`] should pass this call on.
+    ///
+    /// # Errors
+    /// Fails like `stat`.
+    fn identify(&self, path: &Path) -> io::Result<Option<FileId>> {
+        let _ = path;
+        Ok(None)
+    }
 
     /// Runs `job` in the background, or before returning.
     ///
@@ -158,6 +170,10 @@ impl FileSystem for Disk {
 
     fn remove(&self, path: &Path) -> io::Result<()> {
         fs::remove_file(path)
+    }
+
+    fn identify(&self, path: &Path) -> io::Result<Option<FileId>> {
+        identity::identify(path).map(Some)
     }
 }
 

@@ -12,19 +12,48 @@ pub(super) enum Name {
     Free(u64),
     Snapshot,
     Peers,
+    Progress,
+    Origin,
+    Mark(Mark),
     TemporarySegment,
     TemporarySnapshot,
     TemporaryPeers,
+    TemporaryProgress,
+    TemporaryOrigin,
 }
+
+/// The name of the empty file that records how far the log has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Mark {
+    /// Number of times that the log has been opened with this mark.
+    pub opens: u64,
+    /// Start of the frames after the snapshot.
+    pub start: Progress,
+    /// End of the synced frames.
+    pub end: Progress,
+}
+
+/// A position as one number that grows with the log: the segment in the upper 32 bits, and the offset in the lower.
+pub(crate) type Progress = u64;
 
 impl Name {
     /// Accepts exactly the names that the log creates.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let segment = text.strip_suffix(".wal").and_then(|number| number.parse().ok()).map(Self::Segment);
         let free = text.strip_suffix(".wal.free").and_then(|number| number.parse().ok()).map(Self::Free);
-        let others =
-            [Self::Snapshot, Self::Peers, Self::TemporarySegment, Self::TemporarySnapshot, Self::TemporaryPeers];
-        segment.into_iter().chain(free).chain(others).find(|name| name.to_string() == text)
+        let mark = text.strip_suffix(".mark").and_then(Mark::parse).map(Self::Mark);
+        let fixed = [Self::Snapshot, Self::Peers, Self::Progress, Self::Origin];
+        let others = fixed.into_iter().chain(fixed.map(Self::temporary)).chain([Self::TemporarySegment]);
+        segment.into_iter().chain(free).chain(mark).chain(others).find(|name| name.to_string() == text)
+    }
+
+    pub(super) fn mark(self) -> Option<Mark> {
+        if let Self::Mark(mark) = self { Some(mark) } else { None }
+    }
+
+    /// Returns whether recovery deletes the file.
+    pub(super) fn is_temporary(self) -> bool {
+        self == self.temporary() && self.mark().is_none()
     }
 
     pub(super) fn segment(self) -> Option<u64> {
@@ -35,9 +64,11 @@ impl Name {
     pub(super) fn temporary(self) -> Self {
         match self {
             Self::Segment(_) | Self::TemporarySegment => Self::TemporarySegment,
-            Self::Free(_) => self,
+            Self::Free(_) | Self::Mark(_) => self,
             Self::Snapshot | Self::TemporarySnapshot => Self::TemporarySnapshot,
             Self::Peers | Self::TemporaryPeers => Self::TemporaryPeers,
+            Self::Progress | Self::TemporaryProgress => Self::TemporaryProgress,
+            Self::Origin | Self::TemporaryOrigin => Self::TemporaryOrigin,
         }
     }
 
@@ -46,7 +77,17 @@ impl Name {
             Self::Segment(_) | Self::Free(_) | Self::TemporarySegment => *b"PMWALSEG",
             Self::Snapshot | Self::TemporarySnapshot => *b"PMWALSNP",
             Self::Peers | Self::TemporaryPeers => *b"PMWALPRS",
+            Self::Progress | Self::TemporaryProgress => *b"PMWALPRG",
+            Self::Origin | Self::TemporaryOrigin => *b"PMWALORG",
+            Self::Mark(_) => unreachable!("a mark is empty"),
         }
+    }
+}
+
+impl Mark {
+    fn parse(text: &str) -> Option<Self> {
+        let mut numbers = text.split('-').map(|number| u64::from_str_radix(number, 16).ok());
+        Some(Self { opens: numbers.next()??, start: numbers.next()??, end: numbers.next()?? })
     }
 }
 
@@ -60,6 +101,11 @@ impl fmt::Display for Name {
             Self::TemporarySnapshot => f.write_str("snapshot.wal.tmp"),
             Self::Peers => f.write_str("peers.wal"),
             Self::TemporaryPeers => f.write_str("peers.wal.tmp"),
+            Self::Progress => f.write_str("progress.wal"),
+            Self::TemporaryProgress => f.write_str("progress.wal.tmp"),
+            Self::Origin => f.write_str("origin.wal"),
+            Self::TemporaryOrigin => f.write_str("origin.wal.tmp"),
+            Self::Mark(Mark { opens, start, end }) => write!(f, "{opens:x}-{start:x}-{end:x}.mark"),
         }
     }
 }
@@ -71,6 +117,12 @@ pub(crate) struct Position {
     /// Random identity of the segment. Each of its frames starts with it.
     pub salt: u64,
     pub offset: usize,
+}
+
+impl Position {
+    pub(super) fn progress(self) -> Progress {
+        self.segment << 32 | self.offset as u64
+    }
 }
 
 /// The header of a segment or snapshot.

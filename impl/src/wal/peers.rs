@@ -1,35 +1,30 @@
-//! A small file beside the log, in which the driver keeps what it knows of its peers. Programs without it ignore it.
+//! Small files beside the log, in which the driver keeps what it knows of its peers. Programs without it ignore them.
 
 use std::sync::{Arc, Weak};
 
 use super::directory::Directory;
-use super::format::{FILE_HEADER_BYTES, FileHeader, Name, Position};
-use super::{Damage, Error, Wal};
+use super::format::Name;
+use super::{Error, Wal};
 
-/// The writer of the file. It can run on any thread, and keeps the directory locked only while it writes.
-pub(crate) struct PeersFile(Weak<Directory>);
+/// The writer of such a file. It can run on any thread, and keeps the directory locked only while it writes.
+pub(crate) struct PeersFile {
+    directory: Weak<Directory>,
+    name: Name,
+}
 
 impl Wal {
-    /// Returns the writer of the file, and the file's data if it exists.
+    /// Returns the writer of `peers.wal`, and the file's data if it exists.
     pub(crate) fn open_peers(&self) -> Result<(PeersFile, Option<Vec<u8>>), Error> {
-        let file = PeersFile(Arc::downgrade(&self.directory));
-        if !self.directory.list()?.contains(&Name::Peers) {
-            return Ok((file, None));
-        }
-        let (header, mut data) = self.directory.read(Name::Peers)?;
-        data.drain(..FILE_HEADER_BYTES);
-        if crc32fast::hash(&data) != header.data_checksum {
-            return Err(self.directory.corrupt(Name::Peers, FILE_HEADER_BYTES, Damage::Checksum));
-        }
-        Ok((file, Some(data)))
+        self.open_small(Name::Peers)
     }
 
-    /// Deletes the file durably, if it exists.
+    /// Deletes both files durably, if they exist.
     pub(crate) fn remove_peers(&self) -> Result<(), Error> {
-        if !self.directory.list()?.contains(&Name::Peers) {
+        let is_of_driver = |name| matches!(name, Name::Peers | Name::Progress);
+        if !self.directory.list()?.into_iter().any(is_of_driver) {
             return Ok(());
         }
-        self.directory.remove(|name| name == Name::Peers)?;
+        self.directory.remove(is_of_driver)?;
         self.directory.sync()
     }
 
@@ -37,17 +32,17 @@ impl Wal {
     pub(crate) fn random(&self) -> u64 {
         self.directory.file_system.random()
     }
+
+    fn open_small(&self, name: Name) -> Result<(PeersFile, Option<Vec<u8>>), Error> {
+        let data = if self.directory.list()?.contains(&name) { Some(self.directory.read_small(name)?) } else { None };
+        Ok((PeersFile { directory: Arc::downgrade(&self.directory), name }, data))
+    }
 }
 
 impl PeersFile {
     /// Replaces the file atomically and durably. Returns `None` if the log is closed. Errors other than
     /// [`Error::Full`] poison the log.
     pub(crate) fn write(&self, data: &[u8]) -> Option<Result<(), Error>> {
-        let header = FileHeader {
-            data_checksum: crc32fast::hash(data),
-            file_bytes: FILE_HEADER_BYTES + data.len(),
-            start: Position { segment: 0, salt: 0, offset: 0 },
-        };
-        Some(self.0.upgrade()?.create(Name::Peers, &header, &|out| out.write_all(data)).map(drop))
+        Some(self.directory.upgrade()?.write_small(self.name, data))
     }
 }

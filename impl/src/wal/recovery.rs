@@ -8,6 +8,7 @@ use super::directory::Directory;
 use super::format::{
     FILE_HEADER_BYTES, FIRST_SEGMENT, FRAME_HEADER_BYTES, Frame, Name, Position, SEAL_BYTES, SECTOR_BYTES,
 };
+use super::mark::{self, Marking};
 use super::segment::Segment;
 use super::stale::{self, SectorTable};
 use super::{Bug, Damage, Error, Recovered, snapshot};
@@ -23,18 +24,31 @@ pub(super) struct Repaired {
     pub recovered: Recovered,
 }
 
+/// The treatment of files that are a copy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum IfCopied {
+    Refuse,
+    Open,
+}
+
 /// Recovers the log, and passes the payload of each frame to `take`.
-pub(super) fn recover(directory: &Directory, take: &mut dyn FnMut(&[u8])) -> Result<Repaired, Error> {
+pub(super) fn recover(
+    directory: &Directory,
+    if_copied: IfCopied,
+    take: &mut dyn FnMut(&[u8]),
+) -> Result<Repaired, Error> {
     let names = directory.list()?;
     let last = names.iter().filter_map(|name| name.segment()).max();
     let (start, snapshot) = names.contains(&Name::Snapshot).then(|| snapshot::read(directory)).transpose()?.unzip();
     let reader = match (start, last) {
         (Some(start), _) => Reader::open_at(directory, start)?,
-        (None, Some(_)) => Reader::open(directory, FIRST_SEGMENT)?,
-        (None, None) => {
+        (None, None) if !names.contains(&Name::Origin) => {
             let tail = Segment::create(directory, FIRST_SEGMENT, 0)?;
+            directory.set_synced(tail.end());
+            mark::resume(directory, tail.end().progress())?;
             return Ok(Repaired { start: tail.end(), tail, spare: None, recovered: Recovered::default() });
         }
+        (None, _) => Reader::open(directory, FIRST_SEGMENT)?,
     };
     let start = reader.at;
 
@@ -42,6 +56,10 @@ pub(super) fn recover(directory: &Directory, take: &mut dyn FnMut(&[u8])) -> Res
     tail.clear_stale();
     let torn_bytes = tail.verify_torn_tail()? as u64;
     let spare = tail.verify_spare(last.unwrap_or(start.segment))?;
+    let evidence = mark::examine(directory, &names, start.progress(), tail.at.progress())?;
+    if let Some(evidence) = evidence.filter(|_| if_copied == IfCopied::Refuse) {
+        return Err(directory.copied(evidence));
+    }
 
     // The previous process may have died between a rename and the directory sync.
     directory.sync()?;
@@ -51,8 +69,14 @@ pub(super) fn recover(directory: &Directory, take: &mut dyn FnMut(&[u8])) -> Res
     }
     let tail = tail.repair()?;
     let spare = spare.map(|spare| spare.open_for_writing()).transpose()?;
-    directory.remove(|name| name == name.temporary())?;
+    directory.remove(Name::is_temporary)?;
     directory.remove_segments_before(start.segment)?;
+
+    directory.set_synced(tail.end());
+    match evidence {
+        Some(evidence) => *directory.marking.lock() = Marking::Copy(evidence),
+        None => mark::resume(directory, start.progress())?,
+    }
     Ok(Repaired { start, tail, spare, recovered: Recovered { snapshot, frames: Vec::new(), torn_bytes } })
 }
 

@@ -122,6 +122,7 @@ impl Segment {
         written.map_err(|cause| self.poison(directory, "write", offset, cause))?;
         self.sync_file(directory).map_err(|cause| self.poison(directory, "sync", offset, cause))?;
         self.synced = end;
+        directory.set_synced(end);
         self.group.clear();
         self.group.shrink_to(directory.segment_bytes);
         Ok(())

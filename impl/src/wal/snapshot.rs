@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use super::directory::{BULK_SYNC_BYTES, Body, Directory};
 use super::format::{FILE_HEADER_BYTES, FileHeader, Name, Position};
-use super::{Bug, Damage, Error};
+use super::{Bug, Damage, Error, mark};
 
 /// The writer of one snapshot. It can run on another thread while the log is appended to.
 ///
@@ -55,6 +55,7 @@ impl SnapshotWriter {
             &FileHeader { data_checksum, file_bytes, start: self.start },
             &buffered,
         )?;
+        mark::advance(&self.directory, Some(self.start.progress()))?;
         self.directory.pool.refill(&self.directory, self.start.segment)?;
         self.directory.remove_segments_before(self.start.segment)?;
         if let Some(old) = old {

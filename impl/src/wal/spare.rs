@@ -10,9 +10,9 @@ use std::time::Instant;
 #[cfg(feature = "drive")]
 use tokio::time::Instant;
 
-use super::Error;
 use super::directory::Directory;
 use super::segment::Segment;
+use super::{Error, mark};
 
 /// The segment that follows the current one.
 #[derive(Debug)]
@@ -43,7 +43,7 @@ impl Spare {
         let directory = Arc::clone(&self.directory);
         let number = self.number;
         let job = Box::new(move || {
-            let result = Segment::create(&directory, number, 0);
+            let result = mark::advance(&directory, None).and_then(|()| Segment::create(&directory, number, 0));
             // Once the result is received, this thread must no longer keep the directory locked.
             drop(directory);
             let _ = sender.send(result);

@@ -6,7 +6,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::{open, segment, with_cases, write_group};
+use super::{data_files, open, segment, with_cases, write_group};
 
 #[test]
 fn a_torn_group_is_erased_and_its_intact_frames_never_return() {
@@ -94,7 +94,7 @@ proptest! {
         edits in vec((any::<Index>(), any::<Index>(), 1..600_usize, 1..=255_u8), 1..4),
     ) {
         let disk = compacted_log();
-        let mut files: Vec<_> = disk.files().into_iter().collect();
+        let mut files: Vec<_> = data_files(&disk).into_iter().collect();
         for (file, offset, length, byte) in edits {
             let (_, file) = file.get_mut(&mut files);
             let offset = offset.index(file.len());
@@ -113,7 +113,7 @@ proptest! {
         field in 0..18_usize,
         value in prop_oneof![0..100_u32, 3980..4100_u32, Just(u32::MAX), any::<u32>()],
     ) {
-        let mut files: Vec<_> = compacted_log().files().into_iter().collect();
+        let mut files: Vec<_> = data_files(&compacted_log()).into_iter().collect();
         let (_, file) = file.get_mut(&mut files);
         file[4 * field..][..4].copy_from_slice(&value.to_le_bytes());
         if field < 12 { fix_checksum(file, 0, 44) } else { fix_checksum(file, 48, 68) }

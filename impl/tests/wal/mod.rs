@@ -1,5 +1,7 @@
 //! Tests of the write-ahead log.
 
+#[cfg(target_os = "linux")]
+mod copies;
 mod crashes;
 mod damage;
 mod format;
@@ -7,6 +9,7 @@ mod kill;
 mod reuse;
 mod usage;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -27,6 +30,13 @@ fn open(disk: &SimulatedDisk) -> Result<(Wal, Recovered), Error> {
 
 fn segment(number: u64) -> PathBuf {
     format!("log/{number:020}.wal").into()
+}
+
+/// Returns the files that have data, without the mark and `origin.wal`.
+fn data_files(disk: &SimulatedDisk) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut files = disk.files();
+    files.retain(|path, bytes| !bytes.is_empty() && !path.ends_with("origin.wal"));
+    files
 }
 
 fn write_group(wal: &mut Wal, payloads: &[&[u8]]) {

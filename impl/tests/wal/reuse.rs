@@ -6,7 +6,7 @@ use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_impl::wal::{Damage, Error, FileSystem, Wal};
 
 use super::damage::{edit, refusal};
-use super::{open, options, segment, write_group};
+use super::{data_files, open, options, segment, write_group};
 
 #[test]
 fn a_stale_sector_is_a_torn_write_only_in_the_last_group() {
@@ -59,9 +59,9 @@ fn segments_of_any_size_are_reused_repeatedly() {
 fn the_pool_is_bounded_and_recovery_deletes_it() {
     let (disk, _) = with_full_pool();
     assert_eq!(free(&disk).iter().map(|path| disk.read(path).unwrap().len()).collect::<Vec<_>>(), [4096; 12]);
-    assert_eq!(disk.files().len(), 12 + 3);
+    assert_eq!(data_files(&disk).len(), 12 + 3);
     open(&disk).unwrap();
-    assert_eq!(disk.files().len(), 3);
+    assert_eq!(data_files(&disk).len(), 3);
 }
 
 #[test]

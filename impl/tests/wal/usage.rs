@@ -7,7 +7,7 @@ use std::{fs, thread};
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use proofmark_impl::wal::{Disk, Error, MAX_FRAME_BYTES, Wal};
 
-use super::{open, options, segment, write_group};
+use super::{data_files, open, options, segment, write_group};
 
 #[test]
 fn the_directory_is_locked_until_the_log_and_its_snapshot_writer_are_dropped() {
@@ -83,14 +83,16 @@ fn a_segment_that_an_append_waits_for_is_synced_only_once() {
 fn a_group_costs_one_write_and_one_sync_even_at_a_segment_change() {
     let disk = SimulatedDisk::new(0);
     let (mut wal, _) = open(&disk).unwrap();
-    let preallocation = disk.operations() / 2;
+    let before = disk.operations();
     for _ in 0..100 {
         write_group(&mut wal, &[&[1; 100], &[2; 100]]);
         wal.sync().unwrap();
     }
-    let segments = disk.files().len() as u64;
+    let segments = data_files(&disk).len() as u64;
     assert!(segments > 5);
-    assert_eq!(disk.operations(), 2 * 100 + segments * preallocation);
+    // The background job renames the mark, and then creates, writes twice, syncs, renames and syncs the directory.
+    let preallocation = 7;
+    assert_eq!(disk.operations() - before, 2 * 100 + (segments - 2) * preallocation);
 }
 
 #[test]
@@ -127,7 +129,7 @@ fn the_reserve_is_lost_a_segment_early_and_returns_after_compaction() {
     assert!(!open(&disk.after_power_loss()).unwrap().0.has_reserve());
 
     assert!(wal.begin_snapshot().unwrap().write(&[4; 1000]).unwrap_err().is_full());
-    assert!(disk.files().into_keys().eq((1..=3).map(segment)));
+    assert!(data_files(&disk).into_keys().eq((1..=3).map(segment)));
     wal.begin_snapshot().unwrap().write(b"small").unwrap();
     let returns = (0..6000).any(|_| {
         thread::sleep(Duration::from_millis(20));

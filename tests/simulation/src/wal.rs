@@ -125,7 +125,7 @@ impl Node {
 
         for entry in fs::read_dir("/wal")? {
             let path = entry?.path();
-            if path.extension().is_some_and(|extension| extension == "wal") {
+            if path.extension().is_some_and(|extension| extension == "wal") && !path.ends_with("origin.wal") {
                 assert_ne!(path.metadata()?.len(), SEGMENT_BYTES as u64, "{} has no sector table", path.display());
             }
         }

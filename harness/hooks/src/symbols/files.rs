@@ -247,7 +247,7 @@ fn describe(directory: c_int, path: Text<'_>, flags: c_int) -> Outcome<Status> {
     }
 }
 
-fn as_stat(Status { device, inode, length, time }: Status) -> libc::stat {
+fn as_stat(Status { device, inode, length, time, .. }: Status) -> libc::stat {
     // SAFETY: The structure has only numbers.
     let mut stat: libc::stat = unsafe { std::mem::zeroed() };
     // SAFETY: The function has no precondition.
@@ -275,10 +275,12 @@ fn as_statx(status: Status) -> libc::statx {
     (statx.stx_ino, statx.stx_nlink, statx.stx_mode) = (stat.st_ino, stat.st_nlink as _, stat.st_mode as _);
     (statx.stx_uid, statx.stx_gid) = (stat.st_uid, stat.st_gid);
     (statx.stx_size, statx.stx_blocks, statx.stx_blksize) = (stat.st_size as _, stat.st_blocks as _, 4096);
-    for time in [&mut statx.stx_atime, &mut statx.stx_btime, &mut statx.stx_ctime, &mut statx.stx_mtime] {
+    for time in [&mut statx.stx_atime, &mut statx.stx_ctime, &mut statx.stx_mtime] {
         time.tv_sec = stat.st_mtime;
         time.tv_nsec = status.time.subsec_nanos();
     }
+    statx.stx_btime.tv_sec = status.birth.as_secs() as _;
+    statx.stx_btime.tv_nsec = status.birth.subsec_nanos();
     statx
 }
 

@@ -11,7 +11,7 @@ use fastrand::Rng;
 use parking_lot::Mutex;
 
 use crate::wal::format::SECTOR_BYTES;
-use crate::wal::{File, FileSystem, Lock};
+use crate::wal::{File, FileId, FileSystem, Lock};
 
 /// A simulated file system. Clones refer to the same one.
 ///
@@ -33,7 +33,7 @@ pub enum Fault {
 impl SimulatedDisk {
     /// Returns an empty file system of unlimited capacity.
     pub fn new(seed: u64) -> Self {
-        Self::with(Storage::default(), Rng::with_seed(seed), u64::MAX)
+        Self::with(Storage { birth: Some(1), ..Storage::default() }, Rng::with_seed(seed), u64::MAX)
     }
 
     /// Limits the total length of all files. Overwriting needs no space.
@@ -70,13 +70,23 @@ impl SimulatedDisk {
         Self::with(state.storage.after_power_loss(&mut state.rng), state.rng.fork(), state.capacity)
     }
 
+    /// Returns a file system to which all files have been copied, as with `cp -a`. The log notices such a copy, whereas
+    /// one from [`Self::after_kill`] or [`Self::after_power_loss`] is like a disk image.
+    #[must_use]
+    pub fn copy(&self) -> Self {
+        let files = self.files();
+        let state = &mut *self.0.lock();
+        let storage = Storage { birth: Some(state.rng.u64(1..)), ..Storage::from_files(files) };
+        Self::with(storage, state.rng.fork(), state.capacity)
+    }
+
     /// Returns the paths and contents of all files.
     pub fn files(&self) -> BTreeMap<PathBuf, Vec<u8>> {
         let storage = &self.0.lock().storage;
         storage.names.iter().map(|(path, inode)| (path.clone(), storage.inodes[inode].cached.clone())).collect()
     }
 
-    /// Returns a file system in which these files are durable.
+    /// Returns a file system in which these files are durable. It identifies no files, so the log notices no copy.
     pub fn from_files(seed: u64, files: BTreeMap<PathBuf, Vec<u8>>) -> Self {
         Self::with(Storage::from_files(files), Rng::with_seed(seed), u64::MAX)
     }
@@ -150,6 +160,13 @@ impl FileSystem for SimulatedDisk {
         state.storage.find(path)?;
         state.storage.change(Change { unlink: path.into(), link: None });
         Ok(())
+    }
+
+    /// Paths that are not files are directories, which all have the same number.
+    fn identify(&self, path: &Path) -> io::Result<Option<FileId>> {
+        let storage = &self.0.lock().storage;
+        let inode = storage.find(path).unwrap_or(u64::MAX);
+        Ok(storage.birth.map(|birth_nanos| FileId { inode, birth_nanos }))
     }
 
     fn spawn(&self, job: Box<dyn FnOnce() + Send>) -> io::Result<()> {
@@ -254,6 +271,8 @@ impl State {
 struct Storage {
     inodes: BTreeMap<u64, Inode>,
     last_inode: u64,
+    /// Birth time of all files, unless they have no identities.
+    birth: Option<u64>,
     names: BTreeMap<PathBuf, u64>,
     durable_names: BTreeMap<PathBuf, u64>,
     unsynced: Vec<Change>,
@@ -275,11 +294,21 @@ impl Storage {
         let mut survives = || rng.u8(0..8) < eighths;
         let mut names = self.durable_names.clone();
         self.unsynced.iter().filter(|_| survives()).for_each(|change| change.apply(&mut names));
-        Self::from_files(names.into_iter().map(|(path, inode)| {
-            let mut inode = self.inodes[&inode].clone();
+        let mut storage = Self { last_inode: self.last_inode, birth: self.birth, ..Self::default() };
+        for (path, number) in names {
+            let mut inode = self.inodes[&number].clone();
             inode.write_back(&mut survives);
-            (path, inode.durable)
-        }))
+            inode.cached.clone_from(&inode.durable);
+            // Of two names of a file with data, the second gets a file of its own.
+            let number = if storage.inodes.contains_key(&number) && !inode.durable.is_empty() {
+                storage.add(inode)
+            } else {
+                storage.inodes.insert(number, inode);
+                number
+            };
+            storage.names.insert(path, number);
+        }
+        Self { durable_names: storage.names.clone(), ..storage }
     }
 
     fn add(&mut self, inode: Inode) -> u64 {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 
 use crate::wal::format::SECTOR_BYTES;
-use crate::wal::{Disk, File, FileSystem, Lock};
+use crate::wal::{Disk, File, FileId, FileSystem, Lock};
 
 /// Real files that receive a write or a rename only when it is synced. Until then it is in the memory of the process.
 ///
@@ -66,6 +66,10 @@ impl FileSystem for VolatileDisk {
     fn remove(&self, path: &Path) -> io::Result<()> {
         self.forget_rename(path);
         Disk.remove(path)
+    }
+
+    fn identify(&self, path: &Path) -> io::Result<Option<FileId>> {
+        Disk.identify(path)
     }
 }
 

@@ -78,6 +78,7 @@ struct Node {
     path: Arc<Path>,
     /// The time of the latest change of its contents or its entries. No crash undoes it.
     modified: Duration,
+    created: Duration,
     /// The permission bits, once a hook has set them. They restrict nothing, and no crash undoes them.
     mode: Option<u32>,
 }
@@ -124,6 +125,11 @@ impl Disk {
     /// Returns the time at which a file or a directory was last modified, since 1970.
     pub(crate) fn modified(&self, number: u64) -> Duration {
         self.nodes.get(&number).map_or(clock::START, |node| node.modified)
+    }
+
+    /// Returns the time at which a file or a directory was created, since 1970.
+    pub(crate) fn created(&self, number: u64) -> Duration {
+        self.nodes.get(&number).map_or(clock::START, |node| node.created)
     }
 
     pub(crate) fn mode(&self, number: u64) -> Option<u32> {

@@ -346,8 +346,9 @@ fn status(host: usize, inode: Inode) -> Status {
     let device = world::with(|world| world.hosts[host].descriptors.device).unsigned_abs().into();
     let length = world::with(|world| world.hosts[host].disk.length(inode));
     let time = world::with(|world| world.hosts[host].disk.modified(inode.number));
+    let birth = world::with(|world| world.hosts[host].disk.created(inode.number));
     // Some programs take the number 0 for a missing file.
-    Status { device, inode: inode.number + 1, length, time }
+    Status { device, inode: inode.number + 1, length, time, birth }
 }
 
 /// The unit of the offsets and lengths of `O_DIRECT`.

@@ -143,6 +143,7 @@ impl Disk {
                 unwritten: Unwritten::default(),
                 path: Arc::clone(&path),
                 modified: clock::START,
+                created: self.wall_time,
                 mode: None,
             }
         });
