@@ -5,7 +5,7 @@
 
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{
-    self, AdminError, ClusterId, Driver, Handle, Identity, Opened, Options, Refusal, Storage, Tcp, TcpOptions,
+    self, AdminError, ClusterId, Driver, Handle, Identity, Options, Refusal, Storage, Tcp, TcpOptions,
 };
 use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Raft};
@@ -100,7 +100,8 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
     }
     let mut servers = Vec::new();
     for (id, listener) in listeners {
-        servers.push(start::<L>(id, listener, &founders, &directory(id))?);
+        prepare::<L>(id, &founders, &directory(id))?;
+        servers.push(start::<L>(id, listener, &directory(id))?);
     }
 
     call(&servers, Command::Put("colour".into(), "green".into())).await?;
@@ -114,7 +115,8 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
     administer(&servers, async |leader| leader.remove_member(NodeId(3)).await).await?;
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
-    servers.push(start(NodeId(4), listener, &Addresses::new(), &directory(NodeId(4)))?);
+    prepare::<L>(NodeId(4), &Addresses::new(), &directory(NodeId(4)))?;
+    servers.push(start(NodeId(4), listener, &directory(NodeId(4)))?);
     administer(&servers, async |leader| leader.add_voter(NodeId(4), &address).await).await?;
 
     administer(&servers, async |leader| leader.transfer_leadership(NodeId(4)).await).await?;
@@ -130,19 +132,25 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
     Ok(())
 }
 
-/// Starts a server, or starts it again. One that joins a running cluster has no founders.
-fn start<L: Protocol>(id: NodeId, listener: TcpListener, founders: &Addresses, directory: &Path) -> Result<Running<L>> {
+/// Prepares the directory of a new server. One that joins a running cluster has no founders.
+fn prepare<L: Protocol>(id: NodeId, founders: &Addresses, directory: &Path) -> Result<()> {
     let identity = Identity { cluster: ClusterId(1), node: id, founders: founders.clone(), protocol: L::NAME.into() };
-    let storage = match Storage::open(directory, wal::Options::default())? {
-        Opened::Used(storage) if *storage.identity() == identity => storage,
-        Opened::Used(_) => return Err("the directory belongs to another node".into()),
-        Opened::Blank(blank) => blank.initialize::<L::Record>(identity.clone(), &[])?,
-    };
-    let config = Config { id, log: L::configure(id, founders), snapshot_every: u64::MAX };
+    Storage::create::<L::Record>(directory, wal::Options::default(), &identity, &[])?;
+    Ok(())
+}
+
+/// Starts a server, or starts it again. It fails if the directory has no data.
+fn start<L: Protocol>(id: NodeId, listener: TcpListener, directory: &Path) -> Result<Running<L>> {
+    let storage = Storage::open(directory, wal::Options::default())?;
+    let identity = storage.identity().clone();
+    if identity.node != id || identity.protocol != L::NAME {
+        return Err("the directory belongs to another node".into());
+    }
+    let config = Config { id, log: L::configure(id, &identity.founders), snapshot_every: u64::MAX };
     let driver = Driver::<Node<L, Map>>::recover(storage, &config, Options::default())?;
     let handle = driver.handle();
 
-    let mut addresses = founders.clone();
+    let mut addresses = identity.founders.clone();
     addresses.entry(id).or_insert(listener.local_addr()?.to_string());
     let network = Tcp::start(listener, handle.clone(), &identity, TcpOptions::new(addresses));
     let (stop, stopped) = oneshot::channel();

@@ -4,7 +4,7 @@
 //! `cargo run --release -p proofmark-impl --features drive --example sharded_counters`
 
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{ClusterId, Driver, Handle, Identity, Opened, Options, Storage, Tcp, TcpOptions};
+use proofmark_impl::drive::{ClusterId, Driver, Handle, Identity, Options, Storage, Tcp, TcpOptions};
 use proofmark_impl::raft::{self, Membership, Raft};
 use proofmark_impl::replicated::{Proposal, StateMachine};
 use proofmark_impl::sharding::{
@@ -86,10 +86,10 @@ fn view(owners: &[u16]) -> View {
 fn start(id: NodeId, listener: TcpListener, addresses: &BTreeMap<NodeId, String>, data: &Path) -> Result<Handle<Node>> {
     let protocol = "sharded counters".to_owned();
     let identity = Identity { cluster: ClusterId(1), node: id, founders: addresses.clone(), protocol };
-    let storage = match Storage::open(&data.join(id.to_string()), wal::Options::default())? {
-        Opened::Used(storage) => storage,
-        Opened::Blank(blank) => blank.initialize::<()>(identity.clone(), &[])?,
-    };
+    // Each run has new directories. A program that keeps its data prepares them in a command of its own.
+    let directory = data.join(id.to_string());
+    Storage::create::<()>(&directory, wal::Options::default(), &identity, &[])?;
+    let storage = Storage::open(&directory, wal::Options::default())?;
     let config = NodeConfig {
         log: raft::Config::new(id, Membership::new([1, 2, 3].map(NodeId), [NodeId(4)])),
         shard: Config { id, first: view(&[1, 2, 3]), settings: Settings::default() },

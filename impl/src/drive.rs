@@ -2,7 +2,7 @@
 //!
 //! The calls have a fixed order. Each takes the result of the one before, so no other order compiles:
 //!
-//! 1. [`Storage::open`] reads the data directory. If that is new, [`Blank::initialize`] gives it an identity.
+//! 1. [`Storage::open`] reads the data directory, which [`Storage::create`] has prepared once, in a separate command.
 //! 2. [`Driver::recover`] rebuilds the node from the storage.
 //! 3. [`Tcp::start`] accepts peers and clients for the driver's [`Handle`]. Beyond loopback, it needs [`Tls`].
 //! 4. [`Driver::run`] runs the node until it is told to stop or its disk fails. It consumes the driver, so a node can
@@ -15,7 +15,7 @@
 //!
 //! ```
 //! use proofmark_core::NodeId;
-//! use proofmark_impl::drive::{ClusterId, Driver, Identity, Opened, Options, Storage, Tcp, TcpOptions};
+//! use proofmark_impl::drive::{ClusterId, Driver, Identity, Options, Storage, Tcp, TcpOptions};
 //! use proofmark_impl::raft::{self, Membership, Raft};
 //! use proofmark_impl::replicated::{Config, Proposal, Server, StateMachine};
 //!
@@ -38,11 +38,10 @@
 //! let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
 //! let founders = [(id, listener.local_addr()?.to_string())].into();
 //! let identity = Identity { cluster: ClusterId(1), node: id, founders, protocol: "raft".to_owned() };
-//! let storage = match Storage::open(directory.path(), Default::default())? {
-//!     Opened::Used(storage) if *storage.identity() == identity => storage,
-//!     Opened::Used(_) => panic!("the directory belongs to another node"),
-//!     Opened::Blank(blank) => blank.initialize::<raft::Record<Proposal<u64>>>(identity.clone(), &[])?,
-//! };
+//! // A real program does this only when its operator asks for a new node.
+//! Storage::create::<raft::Record<Proposal<u64>>>(directory.path(), Default::default(), &identity, &[])?;
+//!
+//! let storage = Storage::open(directory.path(), Default::default())?;
 //! let config = Config { id, log: raft::Config::new(id, Membership::new([id], [])), snapshot_every: u64::MAX };
 //! let driver = Driver::<Server<Raft<Proposal<u64>>, Sum>>::recover(storage, &config, Options::default())?;
 //! let handle = driver.handle();
@@ -99,7 +98,7 @@ pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
 pub(crate) use handle::{Gate, Gates, PendingCheck};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
-pub use storage::{Blank, ClusterId, Identity, Opened, Storage};
+pub use storage::{ClusterId, Identity, Storage};
 pub use tcp::{Tcp, TcpOptions};
 pub use tls::Tls;
 
@@ -116,6 +115,21 @@ pub enum Error {
     /// The write-ahead log has failed.
     #[error(transparent)]
     Wal(#[from] wal::Error),
+    /// The directory is missing or has no log.
+    #[error(
+        "{directory} has no data; check the path and its volume, or prepare the directory of a new node with \
+         `Storage::create`"
+    )]
+    NoData {
+        /// The data directory.
+        directory: PathBuf,
+    },
+    /// The directory of a new node is that of an existing one.
+    #[error("{directory} already has data; open it with `Storage::open`, or use another directory")]
+    HasData {
+        /// The data directory.
+        directory: PathBuf,
+    },
     /// The write-ahead log is intact, but this program cannot read its contents.
     #[error("{directory}: {problem}")]
     Format {

@@ -2,8 +2,8 @@
 //! `docs/operating/store.md` is the manual.
 //!
 //! [`Store`] is the state machine, and [`Node`] a core without I/O that runs it on any replicated log. [`serve`] runs
-//! such a node with a [`Protocol`], a disk and a network. [`Client`] talks to a cluster of them. The same cluster runs
-//! the [lock service](crate::locks::service).
+//! such a node with a [`Protocol`], a network and a directory that [`initialize`] has prepared. [`Client`] talks to a
+//! cluster of them. The same cluster runs the [lock service](crate::locks::service).
 //!
 #![doc = include_str!("kv/README.md")]
 
@@ -42,7 +42,7 @@ pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};
 pub use salvage::salvage;
-pub use serve::{RaftNode, ServeError, ServeOptions, Start, serve};
+pub use serve::{RaftNode, ServeError, ServeOptions, Start, initialize, serve};
 pub use shards::{SalvageReport, SalvagedShard};
 pub use store::{Command, Limits, Store};
 

@@ -3,8 +3,7 @@
 
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::drive::{
-    self, AdminError, ClusterId, Driver, Handle, Identity, NodeRole, NodeStatus, Opened, Options, Storage, Tcp,
-    TcpOptions,
+    self, AdminError, ClusterId, Driver, Handle, Identity, NodeRole, NodeStatus, Options, Storage, Tcp, TcpOptions,
 };
 use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Raft};
@@ -299,10 +298,11 @@ impl<S: Tested> Cluster<S> {
 
         let config = (self.configure)(node, founders.keys().copied().collect());
         let identity = Identity { cluster: ClusterId(1), node, founders, protocol: "maximum".to_owned() };
-        let storage = match Storage::open(&self.data.path().join(id.to_string()), wal::Options::default()).unwrap() {
-            Opened::Used(storage) => storage,
-            Opened::Blank(blank) => blank.initialize::<S::Record>(identity.clone(), &[]).unwrap(),
-        };
+        let directory = self.data.path().join(id.to_string());
+        if !directory.exists() {
+            Storage::create::<S::Record>(&directory, wal::Options::default(), &identity, &[]).unwrap();
+        }
+        let storage = Storage::open(&directory, wal::Options::default()).unwrap();
         let driver = Driver::<S>::recover(storage, &config, Options::default()).unwrap();
         let handle = driver.handle();
         let listener = TcpListener::bind(address).await.unwrap();

@@ -2,7 +2,7 @@
 //! durable. Consensus hides most breaches of it from clients, so each message is compared with the disk.
 
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Output, Time};
-use proofmark_impl::drive::{AdminError, Driver, Identity, Network, Opened, Options, Storage};
+use proofmark_impl::drive::{AdminError, Driver, Error, Identity, Network, Options, Storage};
 use proofmark_impl::replicated::{Operation, Response, Service, Status};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
 use std::fs;
@@ -85,7 +85,7 @@ impl Network<Journal> for Peer {
     fn send(&mut self, _: NodeId, stored: usize) {
         let disk = self.disk.after_power_loss();
         disk.set_capacity(u64::MAX);
-        let Opened::Used(storage) = open(&disk) else { panic!("the disk is blank") };
+        let storage = Storage::open(Path::new("data"), on(&disk)).unwrap();
         let durable: Vec<Vec<u8>> = storage.into_records().unwrap();
         assert!(durable.starts_with(&self.records[..stored]), "{stored} records are announced before they are durable");
         self.received.send_modify(|count| *count += 1);
@@ -99,10 +99,10 @@ impl Network<Journal> for Lossy {
     fn send(&mut self, _: NodeId, _: usize) {}
 }
 
-fn open(disk: &SimulatedDisk) -> Opened {
+fn on(disk: &SimulatedDisk) -> wal::Options {
     let mut options = wal::Options::default();
     (options.file_system, options.segment_bytes) = (Arc::new(disk.clone()), 1 << 10);
-    Storage::open(Path::new("data"), options).unwrap()
+    options
 }
 
 /// The disk is full half of the time. A write then waits, while the node takes steps with and without records.
@@ -112,8 +112,8 @@ async fn no_message_leaves_before_the_records_of_earlier_steps_are_durable() {
         let (disk, mut random) = (SimulatedDisk::new(seed), fastrand::Rng::with_seed(seed));
         let commands: Vec<_> = (0..120).map(|byte| vec![byte; random.usize(..900) * random.usize(..2)]).collect();
         let records = commands.iter().filter(|command| !command.is_empty()).cloned().collect();
-        let Opened::Blank(blank) = open(&disk) else { panic!("the disk is in use") };
-        let storage = blank.initialize::<Vec<u8>>(Identity::default(), &[]).unwrap();
+        Storage::create::<Vec<u8>>(Path::new("data"), on(&disk), &Identity::default(), &[]).unwrap();
+        let storage = Storage::open(Path::new("data"), on(&disk)).unwrap();
         let mut options = Options::default();
         options.checkpoint_bytes = checkpoint_bytes;
         let driver = Driver::<Journal>::recover(storage, &u64::MAX, options).unwrap();
@@ -155,8 +155,8 @@ async fn the_queue_of_commands_may_be_unlimited() {
 /// Returns a directory whose log has three records after an empty checkpoint.
 async fn used_directory() -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
-    let Ok(Opened::Blank(blank)) = Storage::open(directory.path(), wal::Options::default()) else { panic!("in use") };
-    let storage = blank.initialize::<Vec<u8>>(Identity::default(), &[]).unwrap();
+    Storage::create::<Vec<u8>>(directory.path(), wal::Options::default(), &Identity::default(), &[]).unwrap();
+    let storage = reopen(directory.path());
     let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
     let handle = driver.handle();
     let client = async {
@@ -169,8 +169,47 @@ async fn used_directory() -> tempfile::TempDir {
 }
 
 fn reopen(directory: &Path) -> Storage {
-    let Ok(Opened::Used(storage)) = Storage::open(directory, wal::Options::default()) else { panic!("not used") };
-    storage
+    Storage::open(directory, wal::Options::default()).unwrap()
+}
+
+#[test]
+fn a_directory_without_data_is_refused_and_nothing_is_created() {
+    let empty = tempfile::tempdir().unwrap();
+    for directory in [empty.path(), &empty.path().join("not/mounted")] {
+        assert!(matches!(Storage::open(directory, wal::Options::default()), Err(Error::NoData { .. })));
+    }
+    assert_eq!(empty.path().read_dir().unwrap().count(), 0);
+}
+
+#[tokio::test]
+async fn a_directory_with_data_is_not_prepared_again_even_without_its_checkpoint() {
+    let directory = used_directory().await;
+    let create = || Storage::create(directory.path(), wal::Options::default(), &Identity::default(), &[vec![7_u8]]);
+    assert!(matches!(create(), Err(Error::HasData { .. })));
+    assert_eq!(reopen(directory.path()).into_records::<Vec<u8>>().unwrap().len(), 3);
+
+    std::fs::remove_file(directory.path().join("snapshot.wal")).unwrap();
+    assert!(matches!(create(), Err(Error::HasData { .. })));
+    assert!(matches!(Storage::open(directory.path(), wal::Options::default()), Err(Error::Format { .. })));
+}
+
+#[test]
+fn a_preparation_that_a_power_loss_interrupts_is_complete_or_can_be_repeated() {
+    let create = |disk: &SimulatedDisk| Storage::create(Path::new("data"), on(disk), &Identity::default(), &[7_u8]);
+    for operation in 0.. {
+        let disk = SimulatedDisk::new(operation);
+        disk.inject(operation, wal::testing::Fault::Crash);
+        let has_succeeded = create(&disk).is_ok();
+        let disk = disk.after_power_loss();
+        match create(&disk) {
+            Ok(()) => assert!(!has_succeeded, "a prepared directory is lost"),
+            Err(error) => assert!(matches!(error, Error::HasData { .. }), "{error}"),
+        }
+        assert_eq!(Storage::open(Path::new("data"), on(&disk)).unwrap().into_records::<u8>().unwrap(), [7]);
+        if has_succeeded {
+            break;
+        }
+    }
 }
 
 #[tokio::test]

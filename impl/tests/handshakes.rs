@@ -3,7 +3,7 @@
 
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::drive::{
-    ClusterId, Driver, Error, Identity, Network, Opened, Options, Ping, Storage, Tcp, TcpOptions, Welcome,
+    ClusterId, Driver, Error, Identity, Network, Options, Ping, Storage, Tcp, TcpOptions, Welcome,
 };
 use proofmark_impl::paxos::{self, Members, Paxos};
 use proofmark_impl::raft::{self, Membership, Raft};
@@ -243,10 +243,11 @@ impl<L: ReplicatedLog<Proposal<u64>>> Node<L> {
         let mut options = wal::Options::default();
         options.file_system = Arc::new(disk.clone());
         options.segment_bytes = 1 << 10;
-        let storage = match Storage::open(Path::new("/data"), options)? {
-            Opened::Used(storage) => storage,
-            Opened::Blank(blank) => blank.initialize::<L::Record>(identity.clone(), &[])?,
-        };
+        match Storage::create::<L::Record>(Path::new("/data"), options.clone(), &identity, &[]) {
+            Ok(()) | Err(Error::HasData { .. }) => {}
+            Err(error) => return Err(error),
+        }
+        let storage = Storage::open(Path::new("/data"), options)?;
         let driver = Driver::recover(storage, &Config { id, log, snapshot_every: u64::MAX }, Options::default())?;
 
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

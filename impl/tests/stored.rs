@@ -3,7 +3,7 @@
 
 use proofmark_core::NodeId;
 use proofmark_impl::coordinator::{self, Coordinator, Resource, ResourceError, Resources};
-use proofmark_impl::drive::{self, ClusterId, Driver, Identity, InProcess, Opened, Storage};
+use proofmark_impl::drive::{self, ClusterId, Driver, Identity, InProcess, Storage};
 use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Raft};
 use proofmark_impl::replicated::{Config, Entry, Node, ReplicatedLog, StateMachine};
@@ -60,8 +60,7 @@ async fn open_and_continue<L: ReplicatedLog<Entry<u64>>>(protocol: &str, log: L:
 
     // The second start must also find the write of the first.
     for next in [41, 42] {
-        let opened = Storage::open(directory.path(), wal::Options::default()).unwrap();
-        let Opened::Used(storage) = opened else { panic!("the directory is blank") };
+        let storage = Storage::open(directory.path(), wal::Options::default()).unwrap();
         assert_eq!(*storage.identity(), identity);
         let driver = Driver::<Node<L, List>>::recover(storage, &config, drive::Options::default()).unwrap();
         let handle = driver.handle();

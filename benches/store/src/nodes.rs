@@ -1,6 +1,6 @@
 //! The server processes of a cluster, and their metrics.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use procfs_core::FromRead;
 use procfs_core::process::{Stat, Status};
 use proofmark_measurement::options::Scratch;
@@ -51,12 +51,13 @@ impl Nodes {
             peer: reserve_address(),
             metrics: reserve_address(),
         });
-        let commands = std::array::from_fn(|index| {
+        let commands: [Command; COUNT] = std::array::from_fn(|index| {
             let mut command = Command::new(program);
             configure(&mut command, index, &addresses, &directory.path().join(index.to_string()));
             command.args(flags);
             command
         });
+        commands.iter().try_for_each(prepare)?;
         let mut nodes = Self { addresses, commands, processes: Default::default(), directory };
         (0..COUNT).try_for_each(|index| nodes.start_node(index))?;
         Ok(nodes)
@@ -143,6 +144,17 @@ impl Nodes {
 pub fn spawn(command: &mut Command, log_directory: &Path) -> Result<Process> {
     let process = Process::spawn(command.process_group(0), log_directory);
     process.with_context(|| format!("cannot run {}", command.get_program().display()))
+}
+
+/// Prepares the data directory of one of our servers. Those of etcd have no command `serve`, and need no such step.
+fn prepare(server: &Command) -> Result<()> {
+    if server.get_args().next().is_none_or(|command| command != "serve") {
+        return Ok(());
+    }
+    let output = Command::new(server.get_program()).args(server.get_args()).arg("--init").output();
+    let output = output.with_context(|| format!("cannot run {}", server.get_program().display()))?;
+    ensure!(output.status.success(), "`serve --init` has failed: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(())
 }
 
 fn scrape(address: SocketAddr) -> Result<String> {

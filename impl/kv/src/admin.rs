@@ -24,8 +24,11 @@ pub(crate) async fn member(client: &Client, command: Member, format: Format) -> 
                 None if protocol == Protocol::default().name() => String::new(),
                 None => format!(" --protocol {}", quote(&protocol)),
             };
-            let start = format!("{} serve --id {id} --peers {} --join {cluster}{flag}", program(), quote(&peers));
-            let text = format!("added node {id}; start it with the options of the other nodes:\n  {start}");
+            let start = format!("{} serve --id {id} --peers {}", program(), quote(&peers));
+            let text = format!(
+                "added node {id}; prepare it once, and then start it, both with the options of the other nodes:\n  \
+                 {start} --join {cluster}{flag} --init\n  {start}"
+            );
             format.print(&text, &json!({ "id": id, "peers": peers, "cluster": cluster, "protocol": protocol }))
         }
         Member::Promote { id } => {

@@ -98,7 +98,7 @@ pub(crate) enum Command {
         #[arg(value_parser = node)]
         id: NodeId,
     },
-    /// Save and inspect snapshots; `serve --restore` starts a new cluster from one
+    /// Save and inspect snapshots; `serve --init --restore` prepares a new cluster from one
     #[command(subcommand)]
     Snapshot(Snapshot),
 }

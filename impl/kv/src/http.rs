@@ -48,7 +48,7 @@ pub(crate) struct Flags {
     http_hosts: Option<listener::HostNames>,
     /// Allow --http without TLS at an address that other machines can reach
     #[arg(long, requires = "http")]
-    http_insecure: bool,
+    pub(crate) http_insecure: bool,
 }
 
 /// The state that all connections share.

@@ -25,7 +25,7 @@ mod status;
 mod txn;
 
 use clap::{CommandFactory, Parser};
-use proofmark_impl::drive::Refusal;
+use proofmark_impl::drive::{self, Refusal};
 use proofmark_impl::kv::{ClientError, ServeError};
 use serve::config::Settings;
 use std::io::{self, Write};
@@ -115,13 +115,17 @@ fn run() -> Result<ExitCode> {
     result
 }
 
-/// Reads the command line, and for `serve` also the environment and the file of settings.
+/// Reads the command line, the environment, and for `serve` also the file of settings.
 fn parse() -> Result<Cli> {
     let arguments: Vec<_> = std::env::args_os().collect();
-    let settings = match arguments.get(1) {
-        Some(command) if command == "serve" => Settings::collect(&arguments[1..], &std::env::vars_os().collect())?,
-        _ => Settings::default(),
-    };
+    let environment = std::env::vars_os().collect();
+    let asks_for_help = arguments.iter().take_while(|word| *word != "--").any(|word| word == "--help" || word == "-h");
+    let mut settings = Settings::default();
+    match arguments.get(1).and_then(|command| command.to_str()) {
+        Some("serve") => settings = Settings::collect(&arguments[1..], &environment)?,
+        Some("kv" | "lock") if !asks_for_help => serve::variables::check_client(&environment)?,
+        _ => {}
+    }
     let mut cli = Cli::parse_from(arguments.into_iter().chain(settings.missing_flags()));
     if let Cli::Serve(serve) = &mut cli {
         serve.given = settings;
@@ -183,6 +187,19 @@ impl From<ClientError> for Failure {
 
 impl From<ServeError> for Failure {
     fn from(error: ServeError) -> Self {
-        Self(if matches!(error, ServeError::Settings(_)) { Exit::Usage } else { Exit::Io }, error.to_string())
+        match error {
+            ServeError::Settings(problem) => usage(problem),
+            ServeError::Storage(drive::Error::NoData { directory }) => usage(format!(
+                "{} has no data; check --data-dir and --id, and that the volume is mounted\n  \
+                 If this node has never run, prepare its directory once: run the same command with --init.\n  \
+                 If it has lost its data, remove the member, and add one with a new ID.",
+                directory.display()
+            )),
+            ServeError::Storage(drive::Error::HasData { directory }) => usage(format!(
+                "{} already has data; start the node without --init, or use another directory for a new one",
+                directory.display()
+            )),
+            _ => Self(Exit::Io, error.to_string()),
+        }
     }
 }

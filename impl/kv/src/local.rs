@@ -1,5 +1,7 @@
 //! `serve --cluster`: runs several nodes on this machine.
 
+mod trial;
+
 use crate::args::ENDPOINTS;
 use crate::files::failed;
 use crate::serve::reload::Hangups;
@@ -30,17 +32,21 @@ struct Cluster<'a> {
 
 pub(crate) async fn run(settings: &Serve, size: u16, hangups: Hangups) -> Result {
     let peers: Peers = (1..=size).map(|id| (NodeId(id), format!("127.0.0.1:{}", settings.port + id - 1))).collect();
-    settings.options(NodeId(1), &peers)?;
-    // The nodes need the memory in which a snapshot was just checked.
-    allocator::return_freed_memory();
+    let is_new = trial::is_new(settings, &peers)?;
+    let first = settings.options(NodeId(1), &peers, is_new)?;
     let http = http_addresses(settings, size)?;
     peers.values().try_for_each(|address| check_free(address, "--port"))?;
     http.values().try_for_each(|address| check_free(&address.to_string(), "--http"))?;
-    remember(settings, size)?;
-    let ids: Vec<_> = peers.keys().copied().collect();
-    settings.warn_of_new_cluster(&ids);
-    let found = if settings.has_data(&ids) { "Recovering the data" } else { "Found no data" };
-    note(&format!("{found} in {}.", settings.data_dir().display()));
+    if is_new {
+        trial::prepare(settings, &peers, first).await?;
+        // The nodes need the memory in which a snapshot was just read.
+        allocator::return_freed_memory();
+    } else {
+        note(&format!("Recovering the data in {}.", settings.data_dir().display()));
+    }
+    if settings.init {
+        return Ok(());
+    }
     let mut cluster = Cluster { settings, peers, http, inputs: Vec::new(), exits: JoinSet::new() };
     let result = tokio::select! {
         biased;
@@ -70,24 +76,6 @@ fn http_addresses(settings: &Serve, size: u16) -> Result<BTreeMap<NodeId, Socket
 fn check_free(address: &str, flag: &str) -> Result {
     let taken = |error| Failure(Exit::Io, format!("cannot listen on {address}: {error}; choose another {flag}"));
     TcpListener::bind(address).map(drop).map_err(taken)
-}
-
-/// Refuses a directory of a cluster with other nodes or ports, since the members are stored with the data.
-fn remember(settings: &Serve, size: u16) -> Result {
-    let (directory, flags) = (&settings.data_dir(), format!("--cluster {size} --port {}", settings.port));
-    let path = directory.join("local-cluster");
-    match fs::read_to_string(&path) {
-        Ok(earlier) if earlier == flags => Ok(()),
-        Ok(earlier) => Err(usage(format!(
-            "{} has the data of `serve {}`; use these options, or another --data-dir",
-            directory.display(),
-            earlier.escape_debug()
-        ))),
-        Err(_) => {
-            fs::create_dir_all(directory).map_err(failed(directory))?;
-            crate::files::create(&path, flags.as_bytes())
-        }
-    }
 }
 
 impl Cluster<'_> {
@@ -124,12 +112,6 @@ impl Cluster<'_> {
         // The arguments have all settings that apply to the node.
         for variable in config::variables() {
             command.env_remove(variable);
-        }
-        if let Some(file) = &self.settings.restore {
-            command.arg("--restore").arg(std::path::absolute(file)?);
-        }
-        if let Some(revisions) = self.settings.bump_revision {
-            command.arg(format!("--bump-revision={revisions}"));
         }
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).kill_on_drop(true).spawn()?;
         let http = self.http.get(&id).map(|address| format!(", {}", url(*address))).unwrap_or_default();

@@ -3,18 +3,21 @@
 pub(crate) mod allocator;
 pub(crate) mod config;
 pub(crate) mod descriptors;
+mod exposure;
 mod metrics;
 pub(crate) mod reload;
 mod roles;
+pub(crate) mod variables;
 
 use crate::args::{address, node};
 use crate::files::Certificates;
+use crate::output::keys;
 use crate::{Result, http, local, note, restore, usage};
 use bytesize::ByteSize;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::ClusterId;
+use proofmark_impl::drive::{ClusterId, Identity};
 use proofmark_impl::kv::{self, Backup, Limits, Protocol, ServeOptions, Start};
 use proofmark_input::names::InputError;
 use proofmark_input::units::{parse_duration, parse_positive_duration, parse_size};
@@ -28,14 +31,18 @@ use tracing_subscriber::filter::LevelFilter;
 /// Run a node of the key-value store and lock service, or a local cluster
 #[derive(clap::Args)]
 #[command(after_help = SOURCES, arg_required_else_help = true, group = clap::ArgGroup::new("nodes").required(true))]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct Serve {
+    /// Prepare the data directory of a new node, and exit; give the node's other settings too
+    #[arg(long)]
+    pub(crate) init: bool,
     /// Read settings from this TOML file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// The settings from all sources, which a local cluster passes on to its nodes.
     #[arg(skip)]
     pub(crate) given: config::Settings,
-    /// Run this many nodes on this machine, each in its own process
+    /// Run a trial with this many nodes on loopback, each in its own process; it needs no --init
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=9), group = "nodes")]
     #[arg(conflicts_with_all = ["peers", "listen", "join", "metrics", "cacert", "cert", "private_key", "roles"])]
     cluster: Option<u16>,
@@ -49,7 +56,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "ID=HOST:PORT,...", value_parser = peers)]
     peers: Option<Peers>,
     /// Directory for the data; each node uses its subdirectory node-ID
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
+    #[arg(long, value_name = "DIR", default_value = "proofmark-data")]
     data_dir: PathBuf,
     /// Consensus protocol (default: that of the data, or raft for a new node)
     #[arg(long, value_name = "NAME", value_parser = protocol())]
@@ -69,15 +76,18 @@ pub(crate) struct Serve {
     /// Address to listen on (default: this node's in --peers)
     #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     listen: Option<SocketAddr>,
-    /// Join this cluster, after `kv member add`
+    /// Allow listening without TLS at an address that other machines can reach; anyone there controls the cluster
+    #[arg(long)]
+    insecure: bool,
+    /// With --init: join this cluster, after `kv member add`
     #[arg(long, value_name = "CLUSTER")]
     join: Option<ClusterId>,
-    /// Form a new cluster from a snapshot
+    /// With --init or --cluster: form a new cluster from a snapshot
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     pub(crate) restore: Option<PathBuf>,
     /// With --restore: skip this many revisions, and end the old cluster's watches as compacted
     #[arg(long, value_name = "N", requires = "restore", value_parser = value_parser!(u64).range(1..))]
-    pub(crate) bump_revision: Option<u64>,
+    bump_revision: Option<u64>,
     /// Accepted as in etcd; --bump-revision always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
@@ -103,6 +113,9 @@ pub(crate) struct Serve {
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     metrics: Option<SocketAddr>,
+    /// Allow --metrics, which never has TLS, at an address that other machines can reach
+    #[arg(long, requires = "metrics")]
+    metrics_insecure: bool,
     #[command(flatten)]
     pub(crate) http: http::Flags,
     /// Level of the log on standard error: off, error, warn, info or debug
@@ -121,12 +134,13 @@ impl Serve {
     pub(crate) async fn run(self) -> Result {
         let hangups = reload::Hangups::catch()?;
         match (self.id, &self.peers) {
-            (Some(id), Some(peers)) => self.run_node(self.options(id, peers)?, hangups).await,
+            (Some(id), Some(peers)) => self.run_node(self.options(id, peers, self.init)?, hangups).await,
             _ => local::run(&self, self.cluster.unwrap_or(1), hangups).await,
         }
     }
 
-    pub(crate) fn options(&self, id: NodeId, peers: &Peers) -> Result<ServeOptions> {
+    /// Returns the checked settings of a node. The keys of `--restore` are read only for a new one.
+    pub(crate) fn options(&self, id: NodeId, peers: &Peers, is_new: bool) -> Result<ServeOptions> {
         let mut options = ServeOptions::new(id, peers.clone(), self.node_dir(id));
         options.listen = self.listen.map(|address| address.to_string());
         options.protocol = self.protocol;
@@ -136,34 +150,31 @@ impl Serve {
         options.probe_period = self.probe_period;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
         options.network.tls = self.certificates.read()?;
+        options.network.insecure = self.insecure;
         options.network.max_clients = self.max_clients as usize;
         options.roles = self.roles.as_deref().map(roles::read).transpose().map_err(usage)?;
         options.validate().map_err(usage)?;
+        exposure::check(self, &options)?;
         // The options get their URL only when the node listens, and a local cluster must fail before that.
         if self.shards.is_some() && self.http.http.is_some() {
             return Err(usage("a store with shards has no HTTP API; remove --http"));
         }
         options.start = match &self.restore {
-            Some(file) => Start::Restore(self.read_snapshot(file, &options)?),
+            Some(file) => Start::Restore(self.read_snapshot(file, is_new.then_some(&options))?),
             None => self.join.map_or(Start::New, Start::Join),
         };
         Ok(options)
     }
 
-    /// Reads the file of `--restore`. At every log level, it warns if the file is ignored or lacks shards.
-    fn read_snapshot(&self, file: &Path, options: &ServeOptions) -> Result<Backup> {
-        // A node with data needs no keys, but the file must still be the one that its cluster has begun with.
-        let is_ignored = self.has_data(&[options.id]);
-        let mut backup = restore::read(file, (!is_ignored).then_some(options), self.cluster.unwrap_or(1))?;
+    /// Reads the file of `--restore`. A node with data needs no keys, but the file must still be the one that its
+    /// cluster has begun with.
+    fn read_snapshot(&self, file: &Path, founder: Option<&ServeOptions>) -> Result<Backup> {
+        let mut backup = restore::read(file, founder, self.cluster.unwrap_or(1))?;
         if let Some(revisions) = self.bump_revision {
             backup.bump_revision(revisions).map_err(usage)?;
         }
-        if is_ignored {
-            note(&format!(
-                "warning: {} is not restored, since {} already has data; to restore it, use a new --data-dir",
-                file.display(),
-                options.directory.display()
-            ));
+        if founder.is_none() {
+            note(&format!("warning: {} is not restored, since that needs --init and a new --data-dir", file.display()));
         } else if let Some(warning) = restore::missing_shards_warning(file, &backup) {
             note(&warning);
         }
@@ -175,42 +186,21 @@ impl Serve {
         std::path::absolute(&self.data_dir).unwrap_or_else(|_| self.data_dir.clone())
     }
 
-    fn node_dir(&self, id: NodeId) -> PathBuf {
+    pub(crate) fn node_dir(&self, id: NodeId) -> PathBuf {
         self.data_dir().join(format!("node-{id}"))
-    }
-
-    /// Returns whether any of these nodes has run in the data directory.
-    pub(crate) fn has_data(&self, nodes: &[NodeId]) -> bool {
-        nodes.iter().any(|id| self.node_dir(*id).join(CHECKPOINT).exists())
-    }
-
-    /// Warns, at every log level, if a cluster is founded in a directory that depends on the working directory. After
-    /// a restart of all nodes in the wrong place, no peer is left that could notice the loss.
-    pub(crate) fn warn_of_new_cluster(&self, nodes: &[NodeId]) {
-        if self.data_dir.is_absolute() || self.join.is_some() || self.has_data(nodes) {
-            return;
-        }
-        let kind = if self.data_dir == Path::new(DEFAULT_DATA_DIR) { "default" } else { "relative" };
-        let contents = if self.restore.is_some() { "only the snapshot's keys" } else { "no keys" };
-        note(&format!(
-            "WARNING: starting a NEW cluster in the {kind} directory {}\n  \
-             It has {contents}, and may reuse the revisions and lock sequencers of any earlier cluster.\n  \
-             If you meant to restart a cluster, stop now, and give its directory as an absolute --data-dir.",
-            self.data_dir().display()
-        ));
     }
 
     async fn run_node(&self, mut options: ServeOptions, hangups: reload::Hangups) -> Result {
         // A log file on a full disk must not stop the node.
         let log = tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false);
         log.with_max_level(self.log_level).with_ansi(false).with_target(false).init();
+        if self.init {
+            reload::check_certificate(&options)?;
+            return init(options).await;
+        }
         let budget = descriptors::divide(&mut options.network, self.http.http.is_some())?;
-        self.warn_of_new_cluster(&[options.id]);
-        let own = self.listen.or(options.network.addresses[&options.id].replace("localhost:", "[::1]:").parse().ok());
-        if options.network.tls.is_none() && !own.is_some_and(|address| address.ip().is_loopback()) {
-            tracing::warn!(
-                "without --cacert, --cert and --key, anyone who can connect has full control of the cluster"
-            );
+        if self.insecure && options.network.tls.is_none() {
+            tracing::warn!("--insecure: anyone who can connect has full control of the cluster");
         }
         if let Some(address) = self.metrics {
             metrics::start(address, budget.metrics).await?;
@@ -229,6 +219,22 @@ impl Serve {
         // The runtime switches between its tasks faster than to its main future.
         Ok(tokio::spawn(kv::serve(options, stop)).await.map_err(io::Error::other)??)
     }
+}
+
+/// Prepares a node's directory, and says what to do next.
+async fn init(options: ServeOptions) -> Result {
+    let directory = options.directory.clone();
+    let role = match &options.start {
+        Start::New => "a founder of the new, empty".to_owned(),
+        Start::Restore(backup) => format!("a founder, with a snapshot of {}, of the new", keys(backup.keys() as u64)),
+        Start::Join(_) => "a new member of the".to_owned(),
+    };
+    let Identity { node, cluster, .. } = kv::initialize(options).await?;
+    note(&format!(
+        "prepared {} for node {node}, {role} cluster {cluster}; start it with the same command without --init",
+        directory.display()
+    ));
+    Ok(())
 }
 
 /// Listens for Ctrl-C and SIGTERM from now on.
@@ -287,8 +293,6 @@ pub(crate) fn peer_list(peers: &Peers) -> String {
 }
 
 const SOURCES: &str = "\
-Each flag can also be set in the environment or in the file: PROOFMARK_DATA_DIR=/data, or data-dir = \"/data\". A flag \
-overrides the environment, which overrides the file. Relative paths in the file start at its directory.";
-const DEFAULT_DATA_DIR: &str = "proofmark-data";
-/// The file of the log that each node writes at its first start.
-const CHECKPOINT: &str = "snapshot.wal";
+Flags can also be set in the environment or in the file: PROOFMARK_DATA_DIR=/data, or data-dir = \"/data\". A flag \
+overrides the environment, which overrides the file. Relative paths in the file start at its directory. Flags that act \
+once, such as --init, work only on the command line.";

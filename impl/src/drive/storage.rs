@@ -11,6 +11,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
+use std::sync::Arc;
 
 /// The durable state of a node. Its records are decoded only at recovery, so the identity can decide their type.
 pub struct Storage {
@@ -22,20 +23,6 @@ pub struct Storage {
     first_frame: Option<wal::Position>,
     pub(super) wal: Option<Wal>,
     pub(super) sizes: Sizes,
-}
-
-/// An open data directory.
-pub enum Opened {
-    /// A node has used it.
-    Used(Storage),
-    /// No node has used it.
-    Blank(Blank),
-}
-
-/// A data directory that no node has used.
-pub struct Blank {
-    wal: Wal,
-    directory: PathBuf,
 }
 
 /// The owner of a data directory. It never changes.
@@ -64,29 +51,75 @@ pub(super) struct Sizes {
     pub(super) frames: u64,
 }
 
+/// The part of a log that a directory has, judged by the names of its files.
+enum Contents {
+    NoLog,
+    OnlySegments,
+    Checkpoint,
+}
+
 impl Storage {
-    /// Opens a data directory, or creates it. This blocks while the files are read.
+    /// Prepares the data directory of a new node, with its owner and its first records, and closes it.
+    ///
+    /// Call this once for each node, from a command that an operator runs on purpose. Never call it because
+    /// [`Self::open`] has found no data: a wrong path or a missing volume would then found an empty cluster. After an
+    /// interruption, the directory is either complete or can be prepared again.
     ///
     /// # Errors
-    /// If it is in use, damaged, or of an unknown version.
-    pub fn open(directory: &Path, options: wal::Options) -> Result<Opened, Error> {
+    /// [`Error::HasData`] if the directory was prepared before, in which case nothing changes. It also fails if the
+    /// directory is in use or has a damaged log, or if the disk fails or is full.
+    pub fn create<R: Part>(
+        directory: &Path,
+        options: wal::Options,
+        identity: &Identity,
+        records: &[R],
+    ) -> Result<(), Error> {
+        Self::check_unused(directory, &options)?;
+        let mut has_frames = false;
+        let (mut wal, recovered, _) = Wal::open_with(directory, options, &mut |_| has_frames = true)?;
+        // Another process may have been faster, and a log that has lost its checkpoint is still data.
+        if recovered.snapshot.is_some() || has_frames {
+            return Err(Error::HasData { directory: directory.to_owned() });
+        }
+        // If only the log was lost, the directory must not keep the ID under which peers know its votes.
+        wal.remove_peers()?;
+        write_checkpoint(wal.begin_snapshot()?, identity, records)?;
+        Ok(())
+    }
+
+    /// Fails if a directory has a checkpoint. It does not open the log, since recovery can change files.
+    pub(crate) fn check_unused(directory: &Path, options: &wal::Options) -> Result<(), Error> {
+        match Contents::of(directory, options)? {
+            Contents::Checkpoint => Err(Error::HasData { directory: directory.to_owned() }),
+            Contents::OnlySegments | Contents::NoLog => Ok(()),
+        }
+    }
+
+    /// Opens a data directory that [`Self::create`] has prepared. This blocks while the files are read.
+    ///
+    /// # Errors
+    /// [`Error::NoData`] if the directory is missing or has no log, in which case nothing is created. It also fails if
+    /// the directory is in use, damaged, or of an unknown version.
+    pub fn open(directory: &Path, options: wal::Options) -> Result<Self, Error> {
+        let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
+        match Contents::of(directory, &options)? {
+            Contents::Checkpoint => {}
+            Contents::OnlySegments => return Err(refuse(NO_CHECKPOINT.to_owned())),
+            Contents::NoLog => return Err(Error::NoData { directory: directory.to_owned() }),
+        }
+
         let mut frames = None;
         let mut count = |frame: &[u8]| *frames.get_or_insert(0) += frame.len() as u64;
         let (wal, recovered, start) = Wal::open_with(directory, options, &mut count)?;
-        let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
         if recovered.torn_bytes > 0 {
             tracing::warn!(bytes = recovered.torn_bytes, "discarded an incomplete write at the end of the log");
         }
-        let mut checkpoint = match recovered.snapshot {
-            None if frames.is_none() => return Ok(Opened::Blank(Blank { wal, directory: directory.to_owned() })),
-            None => return Err(refuse("the log has no checkpoint, so it is not that of a node".to_owned())),
-            Some(checkpoint) => checkpoint,
-        };
+        let mut checkpoint = recovered.snapshot.ok_or_else(|| refuse(NO_CHECKPOINT.to_owned()))?;
         let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames: frames.unwrap_or(0) };
         let (identity, records) = decode_header(&checkpoint).map_err(refuse)?;
         checkpoint.drain(..checkpoint.len() - records.len());
         let (directory, checkpoint, first_frame) = (directory.to_owned(), Some(checkpoint), frames.and(Some(start)));
-        Ok(Opened::Used(Self { identity, directory, checkpoint, first_frame, wal: Some(wal), sizes }))
+        Ok(Self { identity, directory, checkpoint, first_frame, wal: Some(wal), sizes })
     }
 
     /// Returns a storage that keeps nothing, for tests and benchmarks. Its node must never start again. It takes no
@@ -149,24 +182,23 @@ impl Storage {
     }
 }
 
-impl Blank {
-    /// Writes the owner and the first records atomically.
-    ///
-    /// # Errors
-    /// If the disk fails or is full.
-    pub fn initialize<R: Part>(mut self, identity: Identity, records: &[R]) -> Result<Storage, Error> {
-        // If only the log was lost, the directory must not keep the ID under which peers know its votes.
-        self.wal.remove_peers()?;
-        let checkpoint = write_checkpoint(self.wal.begin_snapshot()?, &identity, records)?;
-        let (sizes, mut encoded) = (Sizes { checkpoint, frames: 0 }, Vec::with_capacity(checkpoint as usize));
-        encode(&records, &mut encoded);
-        Ok(Storage {
-            identity,
-            directory: self.directory,
-            checkpoint: Some(encoded),
-            first_frame: None,
-            wal: Some(self.wal),
-            sizes,
+impl Contents {
+    fn of(directory: &Path, options: &wal::Options) -> Result<Self, wal::Error> {
+        let names = match options.file_system.list(directory) {
+            Ok(names) => names,
+            Err(cause) if cause.kind() == io::ErrorKind::NotFound => Vec::new(),
+            Err(cause) => {
+                let (path, cause) = (directory.to_owned(), Arc::new(cause));
+                return Err(wal::Error::Io { operation: "list", path, offset: None, cause });
+            }
+        };
+        let stems: Vec<_> = names.iter().filter_map(|name| name.to_str()?.strip_suffix(".wal")).collect();
+        Ok(if stems.contains(&"snapshot") {
+            Self::Checkpoint
+        } else if stems.iter().any(|stem| stem.parse::<u64>().is_ok()) {
+            Self::OnlySegments
+        } else {
+            Self::NoLog
         })
     }
 }
@@ -222,6 +254,9 @@ impl FromStr for ClusterId {
         number.map(Self).ok_or("a cluster ID has 8 hexadecimal digits")
     }
 }
+
+const NO_CHECKPOINT: &str = "the log has no snapshot.wal; if the directory's preparation was interrupted, repeat it, \
+    and otherwise replace this node";
 
 // The versions of checkpoints.
 const WITHOUT_PROTOCOL: u8 = 1;

@@ -1,9 +1,9 @@
 //! The consensus protocols on which the store runs. Another one needs an implementation of [`Consensus`] and a variant
 //! of [`Protocol`].
 
-use super::serve::{Boxed, Prepared, run_on};
-use super::{Entry, Node, ServeError, ServeOptions, salvage::salvage_on};
-use crate::drive::{Observer, Storage};
+use super::serve::{Boxed, Prepared, create_on, run_on};
+use super::{Backup, Entry, Node, ServeError, ServeOptions, salvage::salvage_on};
+use crate::drive::{Identity, Observer, Storage};
 use crate::paxos::{self, Paxos};
 use crate::raft::{self, Raft};
 use crate::replicated::{Bytes, Limits, ReplicatedLog};
@@ -59,6 +59,7 @@ pub struct LogSettings {
 
 /// The functions that are compiled for each protocol.
 pub(super) struct Engine {
+    pub(super) create: fn(&ServeOptions, &Identity, Option<Backup>) -> Result<(), ServeError>,
     pub(super) run: fn(Prepared) -> Boxed<Result<(), ServeError>>,
     pub(super) salvage: fn(Storage, &ServeOptions) -> Result<Vec<u8>, ServeError>,
 }
@@ -77,7 +78,7 @@ impl Protocol {
 
     pub(super) fn engine(self) -> Engine {
         fn of<L: Consensus>() -> Engine {
-            Engine { run: |prepared| Box::pin(run_on::<L>(prepared)), salvage: salvage_on::<L> }
+            Engine { create: create_on::<L>, run: |prepared| Box::pin(run_on::<L>(prepared)), salvage: salvage_on::<L> }
         }
         match self {
             Self::Raft => of::<Raft<Entry>>(),

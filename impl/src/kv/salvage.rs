@@ -5,7 +5,7 @@ mod read_only;
 use super::serve::shards_in;
 use super::shards::{SalvageReport, Survivors};
 use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
-use crate::drive::{Identity, Opened, Storage};
+use crate::drive::{Identity, Storage};
 use crate::wal;
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
 use read_only::ReadOnly;
@@ -76,10 +76,7 @@ fn open(directory: &Path) -> Result<Storage, ServeError> {
     if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
         return Err(ServeError::Settings(format!("{no_data}: it has no log")));
     }
-    match Storage::open(directory, wal::Options { file_system: Arc::new(ReadOnly), ..wal::Options::default() })? {
-        Opened::Used(storage) => Ok(storage),
-        Opened::Blank(_) => Err(ServeError::Settings(no_data)),
-    }
+    Ok(Storage::open(directory, wal::Options { file_system: Arc::new(ReadOnly), ..wal::Options::default() })?)
 }
 
 fn check_cluster(one: (&Path, &Identity), other: (&Path, &Identity)) -> Result<(), ServeError> {

@@ -1,27 +1,27 @@
 //! A running node: the store on a consensus protocol, with a data directory and a listener.
 
+mod initialize;
 pub(super) mod restore;
 mod sharded;
 
+pub(super) use initialize::create_on;
+pub use initialize::initialize;
 pub(super) use sharded::shards_in;
 
 use super::advertise::advertise;
-use super::client::statuses;
 use super::node::WallClock;
 use super::validate::check_url;
 use super::{
     Backup, Bug, Call, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Outcome, Protocol,
-    Role, Roles, check_address, members, shards,
+    Roles, check_address, members, shards,
 };
 use crate::drive::host::{self, Listener};
-use crate::drive::{
-    self, Answer, ClusterId, Driver, Hello, Identity, Observer, Opened, Storage, Tcp, TcpOptions, Welcome,
-};
+use crate::drive::{self, Answer, ClusterId, Driver, Identity, Observer, Storage, Tcp, TcpOptions};
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::replicated::{self, Service};
 use crate::{Planted, failure_detector, wal};
-use proofmark_core::{Core, NodeId, Wait};
+use proofmark_core::{NodeId, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
@@ -29,7 +29,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 use tracing::Instrument;
 
 /// A node of the store on Raft.
@@ -45,9 +44,13 @@ pub struct ServeOptions {
     pub directory: PathBuf,
     /// The address to listen on, if it differs from the one that others use.
     pub listen: Option<String>,
-    /// The way to start with an empty data directory.
+    /// The way in which [`initialize`] prepares the directory. With a snapshot or a cluster to join, [`serve`] refuses
+    /// a directory that was prepared in another way.
     pub start: Start,
-    /// The consensus protocol. Without one, it is that of the data directory, or Raft if that is empty.
+    /// The ID of the cluster that [`initialize`] founds, which must be the same for all founders. Without one, they
+    /// derive it from their addresses, their protocol and their snapshot.
+    pub new_cluster: Option<ClusterId>,
+    /// The consensus protocol. Without one, it is that of the data directory, or Raft for a new node.
     pub protocol: Option<Protocol>,
     /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
     pub election_timeout: Duration,
@@ -87,7 +90,7 @@ pub struct ServeOptions {
     client: Option<Client>,
 }
 
-/// The way in which a node starts with an empty data directory.
+/// The way in which a new node begins.
 #[derive(Clone, Debug)]
 pub enum Start {
     /// It forms a new cluster with its peers. All need the same addresses.
@@ -116,20 +119,18 @@ pub enum ServeError {
 /// A node whose settings fit its directory and its peers.
 pub(super) struct Prepared {
     options: ServeOptions,
-    opened: Opened,
+    storage: Storage,
     listener: Box<dyn Listener>,
     stop: Boxed<()>,
 }
 
 pub(super) type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
-/// Returns the first records of a founder that begins with a snapshot file, or the reason why it cannot.
-type Restore<S> = fn(&<S as Core>::Config, Backup) -> Result<Vec<<S as Core>::Record>, String>;
-
 /// Runs a node until `stop` completes. It is fastest on a runtime of its own with one thread.
 ///
 /// # Errors
-/// If the node cannot start, or its disk fails.
+/// If the node cannot start, or its disk fails. A directory that [`initialize`] has not prepared is refused with
+/// [`drive::Error::NoData`].
 pub async fn serve(options: ServeOptions, stop: impl Future<Output = ()> + Send + 'static) -> Result<(), ServeError> {
     boxed(options, Box::pin(stop)).await
 }
@@ -145,17 +146,11 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
     // Recovery can take half a minute.
     tracing::info!("opening {}", directory.display());
-    let opened = host::blocking(move || Storage::open(&directory, settings)).await?;
-    match &opened {
-        Opened::Used(storage) => options.adopt(storage.identity()),
-        Opened::Blank(_) => options.check_first_start().await,
-    }
-    .and_then(|()| options.check_shards())
-    .map_err(ServeError::Settings)?;
-    // The directory stays blank if this fails, so that the addresses can still be corrected.
+    let storage = host::blocking(move || Storage::open(&directory, settings)).await?;
+    options.adopt(storage.identity()).and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
     let address = options.listen_address();
     let listener = host::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
-    let prepared = Prepared { options, opened, listener, stop };
+    let prepared = Prepared { options, storage, listener, stop };
     match prepared.options.shards {
         Some(_) => Box::pin(sharded::run(prepared)).await,
         None => (prepared.options.protocol().engine().run)(prepared).await,
@@ -165,48 +160,27 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
 pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), ServeError> {
     let observer = L::observer(&prepared.options);
     let election_timer = super::node::Timer::Log(L::ELECTION);
-    run_service::<Node<L>>(
-        prepared,
-        ServeOptions::config::<L>,
-        restore::first_records::<L>,
-        observer,
-        Some(election_timer),
-    )
-    .await
+    run_service::<Node<L>>(prepared, ServeOptions::config::<L>, observer, Some(election_timer)).await
 }
 
 async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
     prepared: Prepared,
     configure: fn(&ServeOptions, &Identity) -> S::Config,
-    restore: Restore<S>,
     observer: Option<Arc<dyn Observer<S>>>,
     election_timer: Option<S::Timer>,
 ) -> Result<(), ServeError> {
-    let Prepared { mut options, opened, listener, stop } = prepared;
-    let is_recovered = matches!(opened, Opened::Used(_));
-    let is_routine = is_recovered && !matches!(options.start, Start::Restore(_));
-    let (origin, identity) = (options.describe_start(is_recovered), options.first_identity());
+    let Prepared { mut options, storage, listener, stop } = prepared;
     // The node must not keep the snapshot in memory.
-    let start = std::mem::replace(&mut options.start, Start::New);
-    let storage = match (opened, start) {
-        (Opened::Used(storage), _) => storage,
-        (Opened::Blank(blank), Start::Restore(backup)) => {
-            let records = restore(&configure(&options, &identity), backup).map_err(ServeError::Settings)?;
-            blank.initialize(identity, &records)?
-        }
-        (Opened::Blank(blank), _) => blank.initialize::<S::Record>(identity, &[])?,
-    };
+    if let Start::Restore(_) = std::mem::replace(&mut options.start, Start::New) {
+        tracing::warn!("the directory was restored before, so the node continues with its later data");
+    }
     let identity = storage.identity().clone();
     let (config, address) = (configure(&options, &identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
     driver.node.set_epoch(restore::wall_clock());
-    if is_routine {
-        tracing::info!("{origin}");
-    } else {
-        tracing::warn!("{origin}");
-    }
+    tracing::info!("recovered the data in {}", options.directory.display());
     let (client, handle) = (options.client(), driver.handle());
     let call_node = move |call: Call| -> Boxed<Answer<Outcome>> {
         let handle = handle.clone();
@@ -232,6 +206,7 @@ impl ServeOptions {
             directory: directory.into(),
             listen: None,
             start: Start::New,
+            new_cluster: None,
             protocol: None,
             election_timeout: Duration::from_secs(1),
             probe_period: None,
@@ -306,21 +281,6 @@ impl ServeOptions {
         self.listen.as_ref().unwrap_or(&self.network.addresses[&self.id]).clone()
     }
 
-    /// Returns a line for the log that says where the node's data is, and where it comes from.
-    fn describe_start(&self, is_recovered: bool) -> String {
-        let directory = std::path::absolute(&self.directory).unwrap_or_else(|_| self.directory.clone());
-        let action = match &self.start {
-            Start::Restore(_) if is_recovered => {
-                return format!("recovered the data in {}, so the snapshot is not restored", directory.display());
-            }
-            _ if is_recovered => return format!("recovered the data in {}", directory.display()),
-            Start::New => "starting as a founder of a new, empty cluster".to_owned(),
-            Start::Restore(backup) => restore::describe(backup),
-            Start::Join(cluster) => format!("joining cluster {cluster}"),
-        };
-        format!("found no data in {}; {action}", directory.display())
-    }
-
     /// Takes the protocol and the number of shards from a data directory, unless the settings contradict it.
     fn adopt(&mut self, identity: &Identity) -> Result<(), String> {
         (self.protocol, self.shards) = (Some(self.stored_protocol(identity)?), self.stored_shards(identity)?);
@@ -342,13 +302,13 @@ impl ServeOptions {
         }
     }
 
-    /// Returns the cluster of a first start. Founders with different addresses, snapshots or protocols get different
+    /// Returns the cluster of a new node. Founders with different addresses, snapshots or protocols get different
     /// ones, so they reject each other.
     fn cluster(&self) -> ClusterId {
-        match &self.start {
-            Start::Join(cluster) => *cluster,
-            Start::Restore(backup) => self.cluster_of_founders(restore::fingerprint(backup)),
-            Start::New => self.cluster_of_founders(0),
+        match (&self.start, self.new_cluster) {
+            (&Start::Join(cluster), _) | (_, Some(cluster)) => cluster,
+            (Start::Restore(backup), None) => self.cluster_of_founders(restore::fingerprint(backup)),
+            (Start::New, None) => self.cluster_of_founders(0),
         }
     }
 
@@ -381,59 +341,6 @@ impl ServeOptions {
         ))
     }
 
-    /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes. A node
-    /// that joins also learns the number of shards.
-    ///
-    /// The driver refuses a new directory at every handshake, but only if it knew the old one. This check also covers
-    /// directories without an ID and removed members, and fails before the directory is written.
-    async fn check_first_start(&mut self) -> Result<(), String> {
-        let (id, mut peers) = (self.id, self.network.addresses.clone());
-        peers.remove(&id);
-        let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
-        let (welcomes, answers) =
-            tokio::join!(probe(&peers, &options), statuses(peers.clone(), &options, Some(self.cluster())));
-        if let Start::Join(cluster) = self.start {
-            let mut of_cluster = welcomes.iter().filter(|(_, welcome)| welcome.cluster == cluster);
-            self.shards = self.shards.or_else(|| of_cluster.find_map(|(_, welcome)| shards_in(&welcome.protocol)));
-        }
-        self.check_protocols(welcomes)?;
-        let mut errors = answers.values().filter_map(|answer| answer.as_ref().err());
-        if answers.values().all(Result::is_err)
-            && let Some(error) = errors.find(|error| error.kind() == io::ErrorKind::PermissionDenied)
-        {
-            return Err(format!("{error}; founders need the same peers and snapshot, and a new member must join"));
-        }
-        let mut views = answers.values().flatten().filter_map(|status| status.members.get(&id));
-        if views.any(|member| member.has_started || member.role == Role::Removed) {
-            return Err(format!(
-                "the cluster already had a node {id}, but {} has no data; use that node's directory, or remove the \
-                 member and add one with a new ID",
-                self.directory.display()
-            ));
-        }
-        Ok(())
-    }
-
-    /// Fails if peers answer, and all of them run another protocol. One wrong peer must not keep this node out.
-    fn check_protocols(&self, welcomes: Vec<(String, Welcome)>) -> Result<(), String> {
-        let found: BTreeMap<_, _> =
-            welcomes.into_iter().map(|(address, welcome)| (welcome.protocol, address)).collect();
-        let own = self.protocol_name();
-        let Some((other, address)) = found.first_key_value().filter(|_| !found.contains_key(&own)) else {
-            return Ok(());
-        };
-        let shards = if shards_in(other).or(self.shards).is_some() { " and the same --shards" } else { "" };
-        Err(format!(
-            "the node at {address} runs {other}, but this one would run {own}; all members need the same protocol{shards}"
-        ))
-    }
-
-    fn first_identity(&self) -> Identity {
-        let founders =
-            if matches!(self.start, Start::Join(_)) { BTreeMap::new() } else { self.network.addresses.clone() };
-        Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol_name() }
-    }
-
     pub(super) fn config<L: Consensus>(&self, identity: &Identity) -> Config<L::Config> {
         let Limits { quota_bytes, history_bytes } = self.limits;
         let mut limits = replicated::Limits::default();
@@ -454,16 +361,4 @@ impl ServeOptions {
         let founders = identity.founders.clone();
         Config { server, founders, limits: self.limits, planted: self.planted, planted_in_locks: Planted::none() }
     }
-}
-
-/// Returns the addresses of the peers that answer a handshake, with their answers.
-async fn probe(peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Vec<(String, Welcome)> {
-    let ask = |address: &String| {
-        let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
-        async move {
-            let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
-            Some((address, welcome.ok()?.ok()?))
-        }
-    };
-    peers.values().map(ask).collect::<JoinSet<_>>().join_all().await.into_iter().flatten().collect()
 }

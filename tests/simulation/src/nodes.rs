@@ -6,7 +6,7 @@ use crate::{EVIDENCE, pick};
 use proofmark_core::NodeId;
 use proofmark_impl::Planted;
 use proofmark_impl::drive;
-use proofmark_impl::kv::{self, Limits, Protocol, ServeError, ServeOptions, serve};
+use proofmark_impl::kv::{self, Limits, Protocol, ServeError, ServeOptions, initialize, serve};
 use proofmark_impl::wal::testing::{Fault as DiskFault, SimulatedDisk};
 use proofmark_sim::{Cluster, FaultKind, disk_fault, now, violation};
 use std::cell::{Cell, RefCell};
@@ -58,8 +58,14 @@ pub(crate) fn add(cluster: &mut Cluster, protocol: Protocol, (planted, in_store)
     let mut relays = Vec::new();
     for &id in addresses.keys() {
         let disk = RefCell::new(SimulatedDisk::new(fastrand::u64(..)));
-        let mut node =
-            Node { name: name(id), options: options.clone(), disk, started: Cell::default(), relay: Rc::default() };
+        let mut node = Node {
+            name: name(id),
+            options: options.clone(),
+            disk,
+            is_prepared: Cell::default(),
+            started: Cell::default(),
+            relay: Rc::default(),
+        };
         node.options.id = id;
         if !is_alone && EVIDENCE.get() == Some(DURABLE) {
             // The last node gets snapshots from the others. A checkpoint of its own would hide that one is not written.
@@ -77,6 +83,8 @@ struct Node {
     name: String,
     options: ServeOptions,
     disk: RefCell<SimulatedDisk>,
+    /// Whether a preparation of the directory has succeeded. From then on, each start must find the data.
+    is_prepared: Cell<bool>,
     /// The time of the last start.
     started: Cell<Duration>,
     relay: Rc<Relay>,
@@ -94,7 +102,7 @@ impl Node {
                 biased;
                 () = self.relay.serve(client) => unreachable!("it never ends"),
                 () = self.inject_faults(&disk) => unreachable!("it never ends"),
-                result = serve(options, pending()) => result.expect_err("nothing stops the node"),
+                result = self.prepare_and_serve(options) => result.expect_err("nothing stops the node"),
             };
             // Only a new directory needs space to start.
             let lacks_space = matches!(&error, ServeError::Storage(drive::Error::Wal(error)) if error.is_full());
@@ -105,6 +113,18 @@ impl Node {
             proofmark_sim::note(format_args!("stops: {error}"));
             sleep(RESTART_DELAY).await;
         }
+    }
+
+    async fn prepare_and_serve(&self, options: ServeOptions) -> Result<(), ServeError> {
+        if !self.is_prepared.get() {
+            match initialize(options.clone()).await {
+                Ok(_) => self.is_prepared.set(true),
+                // A fault has interrupted an earlier attempt after its last write.
+                Err(ServeError::Storage(drive::Error::HasData { .. })) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        serve(options, pending()).await
     }
 
     /// Returns the disk as a new process finds it.

@@ -11,7 +11,7 @@ mod timeouts;
 
 use crate::host::{self, FAST_DISK};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, ClientOptions, Protocol, ServeOptions, serve};
+use proofmark_impl::kv::{Client, ClientOptions, Protocol, ServeOptions, initialize, serve};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_sim::{Cluster, Error, Fault, FaultKind, Plan, Reply, Simulation, Verdict, now, workload};
 use std::cell::Cell;
@@ -188,13 +188,19 @@ impl Node {
         if self.starts_late.get() {
             self.resume.notified().await;
         }
+        let mut is_empty = true;
         loop {
             options.wal.file_system = Arc::new(disk.clone());
+            // The operator also prepares a disk that has replaced a lost one, so only the peers can refuse it.
+            if is_empty {
+                initialize(options.clone()).await?;
+            }
             let stop = Arc::clone(&self.stop);
             serve(options.clone(), async move { stop.notified().await }).await?;
             self.stopped.notify_one();
             self.resume.notified().await;
-            disk = if self.loses_disk.take() { SimulatedDisk::new(1) } else { disk.after_power_loss() };
+            is_empty = self.loses_disk.take();
+            disk = if is_empty { SimulatedDisk::new(1) } else { disk.after_power_loss() };
         }
     }
 }

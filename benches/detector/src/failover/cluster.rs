@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, anyhow};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Protocol, ServeOptions, serve};
+use proofmark_impl::kv::{Protocol, ServeOptions, initialize, serve};
 use proofmark_test_support::reserve_address;
 use std::collections::BTreeMap;
 use std::thread::{self, JoinHandle};
@@ -60,6 +60,7 @@ impl Node {
         let (alive, dropped) = oneshot::channel();
         let thread = thread::spawn(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+                initialize(options.clone()).await?;
                 tokio::select! {
                     result = serve(options, std::future::pending()) => Ok(result?),
                     _ = dropped => Ok(()),

@@ -73,12 +73,7 @@ impl Listener {
     ) -> crate::Result<Self> {
         let tls = node.network.tls.clone();
         if tls.is_none() && !address.ip().to_canonical().is_loopback() {
-            if !flags.http_insecure {
-                return Err(usage(format!(
-                    "--http {address}: without TLS, anyone who can connect could read and change all keys; give \
-                     --cacert, --cert and --key, or a loopback address, or --http-insecure"
-                )));
-            }
+            assert!(flags.http_insecure, "`serve` refuses this address without the flag");
             tracing::warn!("--http-insecure: anyone who can connect to {address} can read and change all keys");
         }
         let own = &node.network.addresses[&node.id];

@@ -1,14 +1,14 @@
 //! Settings of `serve` from the environment and from a file.
 //!
-//! Each visible flag is a setting. Those that come from elsewhere are appended to the command line as flags, so clap's
-//! definition alone decides on names, values, defaults and conflicts.
+//! Each visible flag is a setting, except for those in [`ONE_TIME`]. Settings that come from elsewhere are appended to
+//! the command line as flags, so clap's definition alone decides on names, values, defaults and conflicts.
 
 use crate::{Result, note, usage};
 use clap::builder::BoolishValueParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, ValueHint};
 use proofmark_input::excerpt::Wrong;
-use proofmark_input::names::{InputError, is_misspelling};
+use proofmark_input::names::InputError;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::{OsStr, OsString};
@@ -34,7 +34,7 @@ enum Source {
     File(PathBuf),
 }
 
-type Environment = BTreeMap<OsString, OsString>;
+pub(crate) type Environment = BTreeMap<OsString, OsString>;
 
 impl Settings {
     /// Collects the settings for a command line that begins with `serve`. Its own mistakes are left to clap.
@@ -66,7 +66,8 @@ impl Settings {
         self.0.iter().filter(|setting| !names.contains(&setting.name())).filter_map(flag).collect()
     }
 
-    /// Adds the settings of a source with lower precedence. One that conflicts with an earlier source gives way too.
+    /// Adds the settings of a source with lower precedence. One that conflicts with an earlier source gives way too,
+    /// unless it restricts access.
     fn add(&mut self, settings: Vec<Setting>) -> Result {
         let command = definition();
         for setting in settings {
@@ -74,7 +75,7 @@ impl Settings {
                 continue;
             }
             match self.0.iter().find(|earlier| conflict(&command, &earlier.flag, &setting.flag)) {
-                Some(other) if other.source == setting.source => {
+                Some(other) if other.source == setting.source || RESTRICTIONS.contains(&setting.name()) => {
                     return Err(usage(format!("{setting} cannot be used with {other}; remove one of them")));
                 }
                 Some(other) => note(&format!("warning: ignoring {setting}, which cannot be used with {other}")),
@@ -138,14 +139,10 @@ fn from_command_line(matches: &ArgMatches) -> impl Iterator<Item = Setting> {
 }
 
 fn from_environment(environment: &Environment) -> Result<Vec<Setting>> {
-    let known = variables();
-    for given in environment.keys().filter_map(|given| given.to_str()) {
-        if !known.iter().any(|name| name == given)
-            && let Some(meant) = known.iter().find(|name| is_misspelling(given, name))
-        {
-            note(&format!("warning: ignoring {given}; did you mean {meant}?"));
-        }
+    if let Some(flag) = ONE_TIME.iter().find(|flag| environment.contains_key(OsStr::new(&variable_named(flag)))) {
+        return Err(usage(format!("{} cannot be used: {}", variable_named(flag), only_on_command_line(flag))));
     }
+    super::variables::check_node(environment)?;
     let read = |flag: &Arg| {
         let value = environment.get(OsStr::new(&variable(flag)))?;
         // A file of variables with Windows line endings leaves a carriage return in each value.
@@ -194,6 +191,9 @@ fn parse_file(path: &Path, text: &str) -> std::result::Result<Vec<Setting>, Wron
 }
 
 fn unknown_key(key: &str, flags: &[Arg]) -> InputError {
+    if ONE_TIME.contains(&key) {
+        return InputError::new(format!("`{key}` cannot be a setting\n{}", only_on_command_line(key)));
+    }
     let spelled = key.to_lowercase().replace('_', "-");
     match flags.iter().map(name).find(|name| *name == spelled.trim_start_matches("proofmark-").trim_matches('-')) {
         Some(name) => {
@@ -267,7 +267,8 @@ fn definition() -> Command {
 
 /// Returns the flags that are settings.
 fn flags() -> Vec<Arg> {
-    let is_setting = |flag: &&Arg| !flag.is_hide_set() && flag.get_long().is_some_and(|name| name != "help");
+    let is_setting =
+        |flag: &&Arg| !flag.is_hide_set() && !["", "help"].contains(&name(flag)) && !ONE_TIME.contains(&name(flag));
     definition().get_arguments().filter(is_setting).cloned().collect()
 }
 
@@ -276,7 +277,15 @@ fn name(flag: &Arg) -> &str {
 }
 
 fn variable(flag: &Arg) -> String {
-    format!("PROOFMARK_{}", name(flag).to_uppercase().replace('-', "_"))
+    variable_named(name(flag))
+}
+
+fn variable_named(flag: &str) -> String {
+    format!("PROOFMARK_{}", flag.to_uppercase().replace('-', "_"))
+}
+
+fn only_on_command_line(flag: &str) -> String {
+    format!("a setting would apply at every start, so remove it, and give --{flag} once on the command line")
 }
 
 fn is_switch(flag: &Arg) -> bool {
@@ -287,6 +296,10 @@ fn is_path(flag: &Arg) -> bool {
     flag.get_value_hint() == ValueHint::AnyPath
 }
 
+/// The flags with which an operator makes a statement that holds once. They are no settings.
+const ONE_TIME: &[&str] = &["init"];
+/// The settings that restrict access, and so are never ignored.
+const RESTRICTIONS: &[&str] = &["cacert", "cert", "key", "roles"];
 const CONFIG: &str = "config";
 const FILE_BYTES: usize = 64 << 10;
 

@@ -28,11 +28,8 @@ pub(super) fn start(mut hangups: Hangups, files: &Certificates, roles: Option<Pa
         certificates: node.network.tls.clone().map(|tls| (files.clone(), tls)),
         roles: roles.zip(node.roles.clone()),
     });
-    if let Some((_, tls)) = &reloader.certificates {
-        let problems = reloader.owner.check(tls).map_err(|problem| usage(format!("--cert: {problem}")))?;
-        for problem in problems {
-            tracing::warn!("--cert: {problem}");
-        }
+    check_certificate(node)?;
+    if reloader.certificates.is_some() {
         metrics::counter!(FAILURES).increment(0);
     }
     tokio::spawn(async move {
@@ -45,6 +42,15 @@ pub(super) fn start(mut hangups: Hangups, files: &Certificates, roles: Option<Pa
             }
         }
     });
+    Ok(())
+}
+
+/// Fails if the node cannot work with its certificate, and logs lesser problems.
+pub(super) fn check_certificate(node: &ServeOptions) -> Result {
+    let Some(tls) = &node.network.tls else { return Ok(()) };
+    for problem in Owner::new(node).check(tls).map_err(|problem| usage(format!("--cert: {problem}")))? {
+        tracing::warn!("--cert: {problem}");
+    }
     Ok(())
 }
 

@@ -28,6 +28,7 @@ fn postgresql_fails_over_only_when_its_primary_is_killed() {
         return;
     }
     let guide = Guide::read(&programs);
+    guide.start_node(&format!("sh -c '{}'", guide.prepare)).finish();
     let mut nodes = guide.serve.each_ref().map(|line| guide.start_node(line));
     wait_until_ready(&guide.http);
 
@@ -92,6 +93,7 @@ fn wait_for_renewals(patroni: &Process) {
 
 /// The commands of the page, and the directory in which they run.
 struct Guide {
+    prepare: String,
     serve: [String; 3],
     copy_configuration: String,
     patroni: [String; 2],
@@ -132,10 +134,11 @@ impl Guide {
         }
         let script = of_language("sh").collect::<String>().replace("\\\n", "");
         let lines: Vec<_> = script.lines().map(str::to_owned).collect();
-        let [node_1, node_2, node_3, copy_configuration, pg1, pg2, list, insert, select] = lines.try_into().unwrap();
+        let [prepare, node_1, node_2, node_3, copy_configuration, pg1, pg2, list, insert, select] =
+            lines.try_into().unwrap();
         let [http @ .., primary, standby, _, _, _, _, _] = ports.map(|(_, new)| new);
         let (serve, patroni, postgres) = ([node_1, node_2, node_3], [pg1, pg2], [primary, standby]);
-        Self { serve, copy_configuration, patroni, list, insert, select, http, postgres, directory }
+        Self { prepare, serve, copy_configuration, patroni, list, insert, select, http, postgres, directory }
     }
 
     /// Starts a node as the user of the test, since others may not be allowed to read the build.

@@ -24,7 +24,10 @@ impl Servers {
         let start = |(id, port)| {
             let line = format!("serve --id {id} --peers {peers} --http 127.0.0.1:{port} --protocol {protocol}");
             let data = directory.path().join(format!("node-{id}"));
-            Process::start(command(PROGRAM).args(line.split(' ')).arg("--data-dir").arg(data), directory.path())
+            let mut serve = command(PROGRAM);
+            serve.args(line.split(' ')).arg("--data-dir").arg(data);
+            Process::start(command(PROGRAM).args(serve.get_args()).arg("--init"), directory.path()).finish();
+            Process::start(&mut serve, directory.path())
         };
         let processes = (1..).zip(&ports).map(start).collect();
         wait_until_ready(&ports);

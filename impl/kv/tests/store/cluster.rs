@@ -1,6 +1,7 @@
 //! Nodes on threads of the test, with simulated disks.
 
 use proofmark_core::NodeId;
+use proofmark_impl::drive;
 use proofmark_impl::kv::{self, Client, ClientOptions, Protocol, ServeError, ServeOptions};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_test_support::{reserve_address, reserve_ports};
@@ -61,10 +62,18 @@ impl Cluster {
 }
 
 impl Node {
+    /// Starts a node, after preparing its disk if that has no data.
     pub(crate) fn start(mut options: ServeOptions, disk: SimulatedDisk) -> Self {
         let ((stop, stopped), (end, ended), disk) = (oneshot::channel(), oneshot::channel(), Arc::new(disk));
         options.wal.file_system = disk.clone();
-        let run = kv::serve(options.clone(), async { drop(stopped.await) });
+        let settings = options.clone();
+        let run = async move {
+            match kv::initialize(settings.clone()).await {
+                Ok(_) | Err(ServeError::Storage(drive::Error::HasData { .. })) => {}
+                Err(error) => return Err(error),
+            }
+            kv::serve(settings, async { drop(stopped.await) }).await
+        };
         std::thread::spawn(move || {
             let result = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run);
             end.send(result)

@@ -162,7 +162,7 @@ async fn silent_peers_make_room_for_a_member_and_time_out() {
 #[tokio::test]
 async fn a_node_refuses_to_start_without_descriptors_for_its_log() {
     let shell = Shell::new(&[]);
-    let mut node = shell.start_with_files(32, &format!("serve --id 1 --peers 1={}", address()));
+    let mut node = shell.start_after("ulimit -n 32", &format!("serve --id 1 --peers 1={}", address()));
     assert_eq!(node.exit().await, Some(2));
     assert_has(&node.output(), "the limit of 32 open files");
     assert!(!shell.directory.path().join("proofmark-data").exists());

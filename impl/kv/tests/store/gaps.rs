@@ -2,7 +2,7 @@
 //! tests remove and reorder the votes on a node's disk.
 
 use proofmark_core::{Core, Input, MemoryLog, NodeId, Output, Time};
-use proofmark_impl::drive::{Identity, Opened, Storage};
+use proofmark_impl::drive::{Identity, Storage};
 use proofmark_impl::kv::*;
 use proofmark_impl::paxos::{self, Members, Paxos, Record};
 use proofmark_impl::replicated::{self, Operation, ReplicatedLog};
@@ -138,11 +138,8 @@ fn a_salvaged_snapshot_ends_at_the_first_gap() {
     for key in ["slot 2", "slot 3", "slot 4"] {
         leader.submit(None, put(key));
     }
-    let Ok(Opened::Blank(blank)) = Storage::open(directory.path(), wal::Options::default()) else {
-        panic!("not blank")
-    };
     let identity = Identity { node: ID, protocol: Protocol::Paxos.to_string(), ..Identity::default() };
-    blank.initialize(identity, &leader.without(3)).unwrap();
+    Storage::create(directory.path(), wal::Options::default(), &identity, &leader.without(3)).unwrap();
     assert_eq!(Backup::read(&salvage(&[directory.path().into()]).unwrap().0).unwrap().keys(), 1);
 }
 

@@ -47,6 +47,7 @@ mod formats;
 mod gaps;
 mod http;
 mod http_access;
+mod init;
 mod lock_command;
 mod locks;
 mod memory;

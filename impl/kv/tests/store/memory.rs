@@ -15,7 +15,9 @@ async fn a_node_returns_freed_memory_before_an_allocation_would() {
     let (at, shell, mut command) = (address(), Shell::new(&[]), Command::new(PROGRAM));
     // By itself, the allocator now keeps freed memory for a day.
     command.env("MIMALLOC_PURGE_DELAY", "86400000");
-    let node = shell.start_with(command, &format!("serve --id 1 --peers 1={at}"));
+    let serve = format!("serve --id 1 --peers 1={at}");
+    shell.prepare(&serve);
+    let node = shell.start_with(command, &serve);
     let client = Client::new([&at], patient());
 
     // A large checkpoint frees its buffer. No fixed number of writes ensures one: the node's first checkpoint, which

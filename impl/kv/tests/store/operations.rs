@@ -1,7 +1,7 @@
 //! The operators' procedures, on processes under load.
 
-use crate::cluster::{address, assert_has, in_time, patient, ports, wait_until};
-use crate::process::{Process, Shell, suggested};
+use crate::cluster::{address, assert_has, in_time, patient, wait_until};
+use crate::process::{Process, Shell};
 use proofmark_impl::kv::{Client, KeyRange, Protocol};
 use rustix::process::Signal;
 use std::sync::Arc;
@@ -107,7 +107,8 @@ async fn all_members_are_replaced(protocol: Protocol) {
     let mut joins = Vec::new();
     for (index, address) in new.iter().enumerate() {
         let (old, new) = (index + 1, index + 4);
-        joins.push(suggested(&shell.kv(&format!("member add {new} {address} --learner")).await).to_owned());
+        let added = shell.kv(&format!("member add {new} {address} --learner")).await;
+        joins.push(shell.join(&added).await.to_owned());
         nodes.push(shell.start(&joins[index]));
         shell.kv(&format!("member promote {new}")).await;
         shell.kv(&format!("move-leader {}", old.max(2))).await;
@@ -147,7 +148,7 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     let _new = [0, 1].map(|node| shell.start(&format!("{} --restore backup --data-dir new", commands[node])));
     shell.kv("get '' --prefix").await;
     shell.start(&commands[2]).prints("belongs to cluster").await;
-    assert_has(&shell.run(&format!("{} --data-dir new", commands[2]), 2).await, "the same peers and snapshot");
+    assert_has(&shell.run(&format!("{} --data-dir new --init", commands[2]), 2).await, "the same peers and snapshot");
     let client = Client::new(&addresses[..2], patient());
     let all = client.range(KeyRange::prefix("").into()).await.unwrap();
     assert!(all.revision >= before);
@@ -172,43 +173,4 @@ async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected(protoco
     survivor.prints("two clusters with the same settings").await;
     shell.kv("put a 1").await;
     assert_has(&shell.run("kv status", 1).await, "has no leader");
-}
-
-/// Runs `serve` until it prints `ready`, and returns its output with `HERE` for the working directory.
-async fn start_and_stop(shell: &Shell, line: &str, ready: &str) -> String {
-    let mut process = shell.start(line);
-    process.prints(ready).await;
-    assert_eq!(process.stop(Signal::TERM).await, Some(0));
-    process.output().replace(shell.directory.path().canonicalize().unwrap().to_str().unwrap(), "HERE")
-}
-
-#[tokio::test]
-async fn a_node_says_where_its_data_is_and_warns_of_a_new_cluster() {
-    let at = address();
-    let (shell, serve) = (Shell::new(std::slice::from_ref(&at)), format!("serve --id 1 --peers 1={at}"));
-    let start = async |shell, flags: &str| start_and_stop(shell, &format!("{serve} {flags}"), "listening on").await;
-    let first = start(&shell, "").await;
-    assert_has(&first, "WARNING: starting a NEW cluster in the default directory HERE/proofmark-data");
-    assert_has(&first, "found no data in HERE/proofmark-data/node-1; starting as a founder of a new, empty cluster");
-    let again = start(&shell, "").await;
-    assert_has(&again, "recovered the data in HERE/proofmark-data/node-1");
-    assert!(!again.contains("WARNING") && !again.contains("found no data"), "{again}");
-    assert_has(&start(&shell, "--data-dir data").await, "NEW cluster in the relative directory HERE/data");
-    let absolute = start(&shell, &format!("--data-dir '{}/other'", shell.directory.path().display())).await;
-    assert!(absolute.contains("found no data") && !absolute.contains("WARNING"), "{absolute}");
-    shell.run("kv snapshot save backup --from data/node-1", 0).await;
-    let restored = start(&shell, "--data-dir restored --restore backup").await;
-    assert!(restored.contains("only the snapshot's keys") && restored.contains("restoring a snapshot"), "{restored}");
-    let elsewhere = Shell::new(&[]);
-    elsewhere.start(&format!("{serve} --log-level off")).prints("NEW cluster").await;
-}
-
-#[tokio::test]
-async fn a_local_cluster_says_where_its_data_is_and_warns_if_it_is_new() {
-    let (shell, serve) = (Shell::new(&[]), format!("serve --cluster 1 --port {} --election-timeout 100ms", ports()));
-    let first = start_and_stop(&shell, &serve, "Ctrl-C").await;
-    assert_has(&first, "WARNING: starting a NEW cluster in the default directory HERE/proofmark-data");
-    let again = start_and_stop(&shell, &serve, "Ctrl-C").await;
-    assert_has(&again, "Recovering the data in HERE/proofmark-data");
-    assert!(!again.contains("WARNING"), "{again}");
 }

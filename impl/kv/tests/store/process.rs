@@ -23,8 +23,25 @@ impl Shell {
         Self { directory: TempDir::new().unwrap(), endpoints: endpoints.join(",") }
     }
 
+    /// Starts a command. If that is a node, its directory is prepared first.
     pub(crate) fn start(&self, line: &str) -> Process {
+        self.prepare(line);
         self.start_with(Command::new(PROGRAM), line)
+    }
+
+    /// Runs the command of a node with `--init`. At a restart, that is refused and changes nothing.
+    pub(crate) fn prepare(&self, line: &str) {
+        if line.starts_with("serve ") && line.contains("--id ") && !line.contains("--init") {
+            let mut command = std::process::Command::new(PROGRAM);
+            command.args(shlex::split(line).unwrap()).arg("--init").current_dir(self.directory.path());
+            eprint!("{}", String::from_utf8_lossy(&command.output().unwrap().stderr));
+        }
+    }
+
+    /// Prepares a new member with the first command that `kv member add` has printed, and returns the second one.
+    pub(crate) async fn join<'a>(&self, added: &'a str) -> &'a str {
+        self.run(suggested(added.lines().nth(1).unwrap()), 0).await;
+        suggested(added)
     }
 
     /// Prepares the program with default actions for all signals. Tests in the background of a shell ignore some.
@@ -36,6 +53,7 @@ impl Shell {
 
     /// Starts a command with a hard limit on its open files.
     pub(crate) fn start_with_files(&self, limit: u32, line: &str) -> Process {
+        self.prepare(line);
         self.start_after(&format!("ulimit -n {limit}"), line)
     }
 
@@ -73,7 +91,7 @@ impl Shell {
     /// Runs a command, checks its exit code, and returns its output. A client that is to succeed gets a long timeout.
     pub(crate) async fn run(&self, line: &str, code: i32) -> String {
         let line = if code == 0 { with_default(line, &["kv", "lock"], "--timeout", "40s") } else { line.to_owned() };
-        let mut process = self.start(&line);
+        let mut process = self.start_with(Command::new(PROGRAM), &line);
         assert_eq!(process.exit().await, Some(code), "{line}: {}", process.output());
         process.output()
     }

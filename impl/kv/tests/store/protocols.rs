@@ -2,9 +2,9 @@
 
 use crate::cluster::{Cluster, Node, address, assert_has, ports, wait_for};
 use crate::operations::{healthy, plan};
-use crate::process::{Shell, suggested};
+use crate::process::Shell;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{Identity, Opened, Storage};
+use proofmark_impl::drive::{Identity, Storage};
 use proofmark_impl::kv::{Protocol, Start};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
 use rustix::process::Signal;
@@ -27,7 +27,7 @@ async fn a_directory_keeps_its_protocol_and_a_snapshot_moves_to_another(protocol
     for (flags, expected) in [
         ("", protocol),
         (&format!("--data-dir new --restore backup --protocol {other}"), other),
-        ("--data-dir new --restore backup", other),
+        ("--data-dir new", other),
         ("--data-dir default --restore backup", Protocol::Raft),
     ] {
         let mut cluster = shell.start(&serve(flags));
@@ -48,7 +48,10 @@ async fn a_founder_with_another_protocol_is_refused(protocol: Protocol) {
     early.stop(Signal::KILL).await;
     let first = shell.start(&commands[0]);
     first.prints("listening").await;
-    assert_has(&shell.run(&wrong, 2).await, &format!("runs {protocol}, but this one would run {other}"));
+    assert_has(
+        &shell.run(&format!("{wrong} --init"), 2).await,
+        &format!("runs {protocol}, but this one would run {other}"),
+    );
     early = shell.start(&format!("{wrong} --data-dir early"));
     for node in [&early, &first] {
         node.prints(&format!("node 1 runs {protocol}, but node 3 runs {other}")).await;
@@ -72,7 +75,7 @@ async fn a_new_member_needs_the_protocol_of_its_cluster(protocol: Protocol) {
         (NodeId(2), Some(other), Start::Join(cluster.client.cluster_id().unwrap()));
     wrong.network.addresses.insert(wrong.id, at);
     assert_has(&Node::start(wrong, SimulatedDisk::new(0)).failure().await, "all members need the same protocol");
-    let _joined = shell.start(suggested(&added));
+    let _joined = shell.start(shell.join(&added).await);
     wait_for(async || cluster.client.member_list().await.unwrap().log.voters.take(&NodeId(2))).await;
 }
 
@@ -82,8 +85,8 @@ async fn an_unknown_protocol_is_refused() {
     let (shell, serve) = (Shell::new(std::slice::from_ref(&at)), format!("serve --id 1 --peers 1={at}"));
     assert_has(&shell.run(&format!("{serve} --protocol zab"), 2).await, "possible values: raft, paxos");
     let directory = shell.directory.path().join("proofmark-data/node-1");
-    let Ok(Opened::Blank(blank)) = Storage::open(&directory, wal::Options::default()) else { panic!("not blank") };
-    blank.initialize(Identity { node: NodeId(1), protocol: "zab".to_owned(), ..Identity::default() }, &[7]).unwrap();
+    let identity = Identity { node: NodeId(1), protocol: "zab".to_owned(), ..Identity::default() };
+    Storage::create(&directory, wal::Options::default(), &identity, &[7]).unwrap();
     for command in [&serve, "kv snapshot save file --from proofmark-data/node-1"] {
         assert_has(&shell.run(command, 2).await, "node-1: unknown protocol `zab`");
     }

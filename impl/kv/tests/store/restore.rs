@@ -1,9 +1,9 @@
 //! The guards of a restore: sequencers, revisions, an ignored file, and memory.
 
 use crate::cluster::{Cluster, Node, address, assert_has, patient, ports};
-use crate::process::{Process, Shell};
+use crate::process::Shell;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{ClusterId, Identity, Opened, Storage};
+use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{
     Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, Protocol, Rejection, ServeOptions, Start,
     TxnRequest,
@@ -153,10 +153,9 @@ async fn founders_that_would_begin_in_different_states_form_different_clusters()
     let disk = Arc::new(SimulatedDisk::new(0));
     let mut wal = options.wal.clone();
     wal.file_system = disk.clone();
-    let Ok(Opened::Blank(blank)) = Storage::open(&options.directory, wal) else { panic!("not blank") };
     let founders = options.network.addresses.clone();
     let identity = Identity { cluster: by_checksum, node: NodeId(1), founders, protocol: "raft".to_owned() };
-    drop(blank.initialize::<u8>(identity, &[]).unwrap());
+    Storage::create::<u8>(&options.directory, wal, &identity, &[]).unwrap();
     assert_eq!(cluster_of(0, disk.after_power_loss()).await, by_checksum);
 
     let plain = cluster_of(0, SimulatedDisk::new(0)).await;
@@ -165,27 +164,26 @@ async fn founders_that_would_begin_in_different_states_form_different_clusters()
 }
 
 #[tokio::test]
-async fn a_second_restore_into_a_directory_is_ignored_with_a_warning_at_every_log_level() {
+async fn a_second_restore_into_a_directory_never_replaces_its_data() {
     let port = ports();
     let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
     let source = Cluster::start(Protocol::Raft, 1, |_| {});
     source.client.put("a", "saved").await.unwrap();
     std::fs::write(shell.directory.path().join("backup"), source.client.snapshot().await.unwrap()).unwrap();
     let flags = "--election-timeout 100ms --log-level off --restore backup --bump-revision 1000 --mark-compacted";
-    let local = format!("serve --cluster 1 --port {port} {flags}");
-    let has_warning = |node: &Process| node.output().contains("warning: backup is not restored, since ");
-
-    let mut node = shell.start(&local);
+    let alone = format!("serve --id 1 --peers 1=127.0.0.1:{port} {flags}");
+    assert_has(&shell.run(&alone, 2).await, "has no data");
+    assert_has(&shell.run(&format!("{alone} --init"), 0).await, "with a snapshot of 1 key");
+    let mut node = shell.start(&alone);
     shell.kv("put a later").await;
     assert_has(&shell.kv("get a --format json").await, r#""mod_revision":1003"#);
-    assert!(!has_warning(&node));
     node.stop(Signal::TERM).await;
-    for line in [local, format!("serve --id 1 --peers 1=127.0.0.1:{port} {flags}")] {
-        let mut node = shell.start(&line);
-        assert_eq!(shell.kv("get a").await, "later\n");
-        assert!(has_warning(&node), "{}", node.output());
-        node.stop(Signal::TERM).await;
-    }
+
+    assert_has(&shell.run(&format!("{alone} --init"), 2).await, "already has data");
+    assert_has(&shell.run(&format!("serve --cluster 1 --port {port} {flags}"), 2).await, "start without --restore");
+    let node = shell.start(&alone);
+    assert_eq!(shell.kv("get a").await, "later\n");
+    assert_has(&node.output(), "warning: backup is not restored, since that needs --init");
     assert_has(&shell.run("serve --cluster 1 --bump-revision 1", 2).await, "--restore");
     assert_has(&shell.run("serve --cluster 1 --restore backup --mark-compacted", 2).await, "--bump-revision");
 }

@@ -44,6 +44,7 @@ async fn a_node_takes_its_settings_from_all_sources_and_reports_its_store_in_the
     let file = format!("id = 1\npeers = ['1={at}']\ndata-dir = 'data'\nquota = '1MB'\nmetrics = '{at}'\n");
     fs::write(directory.join("node.toml"), file).unwrap();
     let variables = [("CONFIG", "etc/node.toml"), ("QUOTA", "2MB"), ("METRICS", &metrics), ("HISTROY", "1MB")];
+    assert_eq!(start_with(&shell, &variables, "serve --init").exit().await, Some(0));
     let node = start_with(&shell, &variables, "serve --quota 3MB --election-timeout 100ms");
     assert_has(&node.prints("listening on").await, "ignoring PROOFMARK_HISTROY; did you mean PROOFMARK_HISTORY?");
     assert!(directory.join("data/node-1").exists());
@@ -68,10 +69,10 @@ async fn the_nodes_of_a_local_cluster_get_its_settings_but_not_its_variables() {
     let port = ports();
     let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
     fs::write(shell.directory.path().join("local.toml"), format!("port = {port}\nquota = '2kB'")).unwrap();
-    let variables = [("CONFIG", "local.toml"), ("CLIENT_CERT", "client.pem"), ("CERT", "node.pem")];
+    let variables = [("CONFIG", "local.toml"), ("CLIENT_CERT", "client.pem"), ("METRICS", "127.0.0.1:1")];
     let cluster = start_with(&shell, &variables, "serve --cluster 1 --election-timeout 100ms");
     let output = cluster.prints("Ctrl-C").await;
-    assert_has(&output, "ignoring PROOFMARK_CERT, which cannot be used with --cluster");
+    assert_has(&output, "ignoring PROOFMARK_METRICS, which cannot be used with --cluster");
     let large = format!("kv put a {} --timeout 40s", "x".repeat(2_000));
     assert_has(&shell.run(&large, 3).await, "quota");
 
@@ -79,6 +80,28 @@ async fn the_nodes_of_a_local_cluster_get_its_settings_but_not_its_variables() {
     let restart = suggested(&cluster.prints("have stopped").await).lines().next().unwrap().to_owned();
     let _node = start_with(&shell, &[("CONFIG", "local.toml"), ("CLUSTER", "1")], &restart);
     assert_has(&shell.run(&large, 3).await, "quota");
+}
+
+#[tokio::test]
+async fn an_empty_or_misspelt_variable_of_security_stops_nodes_and_clients() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let init = format!("serve --init --id 1 --peers 1={at}");
+    for (line, variable, cause) in [
+        (&init[..], ("ROLES", ""), "PROOFMARK_ROLES is empty"),
+        (&init, ("ROLE", "roles"), "rename it to PROOFMARK_ROLES"),
+        ("serve --cluster 1", ("ROLES", "roles"), "PROOFMARK_ROLES cannot be used with --cluster"),
+        ("kv get a", ("CLIENT_CERT", ""), "PROOFMARK_CLIENT_CERT is empty"),
+        ("kv get a", ("ENDPOINT", "127.0.0.1:1"), "rename it to PROOFMARK_ENDPOINTS"),
+        ("lock name -- true", ("CLIENT_CA_CERT", "ca.pem"), "rename it to PROOFMARK_CLIENT_CACERT"),
+    ] {
+        let mut process = start_with(&shell, &[variable], line);
+        assert_eq!(process.exit().await, Some(2), "{line}: {}", process.output());
+        assert_has(&process.output(), cause);
+    }
+    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert_eq!(start_with(&shell, &[("CLIENT_CERT", "")], "kv --help").exit().await, Some(0));
+    assert_eq!(start_with(&shell, &[("LOG_LEVEL", "")], &init).exit().await, Some(0));
 }
 
 #[tokio::test]

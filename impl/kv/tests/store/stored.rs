@@ -6,7 +6,7 @@ mod contents;
 use crate::cluster::{address, patient, wait_for};
 use crate::process::{Process, Shell};
 use proofmark_core::{Core, NodeId};
-use proofmark_impl::drive::{Opened, Storage};
+use proofmark_impl::drive::Storage;
 use proofmark_impl::kv::{Backup, Client, Entry, KeyRange};
 use proofmark_impl::locks::fence::{Fence, FenceError};
 use proofmark_impl::raft::{Config, Membership, Raft, Record};
@@ -96,8 +96,7 @@ fn recovery_takes_the_commit_index_from_its_record() {
     for (name, commit_index) in [("65fabde5-raft.tgz", 1_024), ("f92a1dbb-raft.tgz", 1_024)] {
         let here = tempfile::tempdir().unwrap();
         unpack(name, here.path());
-        let opened = Storage::open(&here.path().join("data/node-1"), wal::Options::default()).unwrap();
-        let Opened::Used(storage) = opened else { panic!("{name} is blank") };
+        let storage = Storage::open(&here.path().join("data/node-1"), wal::Options::default()).unwrap();
         let mut records: Vec<Record<Entry>> = storage.into_records().unwrap();
 
         let config = Config::new(NodeId(1), Membership::default());

@@ -1,4 +1,4 @@
-//! The first start of a founder that begins with a snapshot file.
+//! The first state of a founder that begins with a snapshot file.
 
 use crate::drive::host;
 use crate::kv::backup::warn_if_over_quota;
@@ -27,18 +27,6 @@ pub(super) fn fingerprint(backup: &Backup) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(backup.checksum);
     hasher.update(&backup.skipped_revisions.to_le_bytes());
     hasher.finalize()
-}
-
-/// Describes a restore for the log.
-pub(super) fn describe(backup: &Backup) -> String {
-    let mut parts = vec![format!("restoring a snapshot of revision {}", backup.revision() - backup.skipped_revisions)];
-    if backup.skipped_revisions > 0 {
-        parts.push(format!("bumped to {}", backup.revision()));
-    }
-    if !backup.missing_shards().is_empty() {
-        parts.push(format!("which lacks the shards {:?}", backup.missing_shards()));
-    }
-    parts.join(", ")
 }
 
 /// Returns the time since 1970.

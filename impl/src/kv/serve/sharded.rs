@@ -1,13 +1,18 @@
 //! The settings and the first records of a node with shards.
 
-use super::{Prepared, ServeError, ServeOptions, run_service};
+use super::{Prepared, ServeError, ServeOptions, initialize, run_service};
 use crate::drive::Identity;
 use crate::kv::shards::{self, MAX_SHARDS};
-use crate::kv::{Entry, Protocol};
+use crate::kv::{Backup, Entry, Protocol};
 use crate::raft::Raft;
 
 pub(super) async fn run(prepared: Prepared) -> Result<(), ServeError> {
-    Box::pin(run_service::<shards::Node>(prepared, config, shards::restore, None, None)).await
+    Box::pin(run_service::<shards::Node>(prepared, config, None, None)).await
+}
+
+pub(super) fn create(options: &ServeOptions, identity: &Identity, backup: Option<Backup>) -> Result<(), ServeError> {
+    let records = backup.map(|backup| shards::restore(&config(options, identity), backup));
+    initialize::write(options, identity, &records.transpose().map_err(ServeError::Settings)?.unwrap_or_default())
 }
 
 /// Returns the number of shards in the name of a protocol.
@@ -54,7 +59,7 @@ impl ServeOptions {
             ("--remove-dead-after", self.remove_dead_after.is_some()),
         ];
         if let Some((flag, _)) = flags.into_iter().find(|(_, is_set)| *is_set && self.shards.is_none()) {
-            return Err(format!("{flag} needs a store with shards; remove it, or give --shards at the first start"));
+            return Err(format!("{flag} needs a store with shards; remove it, or give --shards with --init"));
         }
         Ok(self.validate_shards()?)
     }

@@ -38,7 +38,10 @@ fn a_flag_beats_the_environment_which_beats_the_file() {
 #[test]
 fn a_setting_gives_way_to_one_of_higher_precedence_that_excludes_it() {
     let node = "id = 1\npeers = '1=a:1'\nquota = '1MB'";
-    assert_eq!(collect("--cluster 3", "CERT=a CONFIG=HERE/node.toml", node).unwrap(), "--cluster=3 --quota=1MB");
+    assert_eq!(
+        collect("--cluster 3", "LISTEN=127.0.0.1:1 CONFIG=HERE/node.toml", node).unwrap(),
+        "--cluster=3 --quota=1MB"
+    );
     assert_eq!(collect("--id 1", "CLUSTER=3 PORT=8000", "").unwrap(), "--id=1");
     assert_refused(collect("", "CLUSTER=3 ID=1", ""), &["PROOFMARK_ID cannot be used with PROOFMARK_CLUSTER"]);
     assert_refused(file("cluster = 3\nid = 1"), &["`id` in HERE/node.toml cannot be used with `cluster` in"]);
@@ -48,6 +51,27 @@ fn a_setting_gives_way_to_one_of_higher_precedence_that_excludes_it() {
 fn variables_of_clients_and_of_kubernetes_are_not_settings() {
     let variables = "ENDPOINTS=a:1 CLIENT_CERT=a CLIENT_KEY=b CLIENT_CACERT=c LOCK=a PORT=tcp://a:1 SUPERVISED=true";
     assert_eq!(collect("--cluster 3", variables, "").unwrap(), "--cluster=3");
+}
+
+#[test]
+fn init_is_no_setting() {
+    assert_eq!(collect("--init --id 1", "", "").unwrap(), "--id=1");
+    assert_refused(collect("--id 1", "INIT=true", ""), &["PROOFMARK_INIT", "--init once on the command line"]);
+    assert_refused(file("init = true"), &["HERE/node.toml:1:", "--init once on the command line"]);
+}
+
+#[test]
+fn a_setting_of_security_is_never_ignored() {
+    for name in ["CACERT", "CERT", "KEY", "ROLES", "LISTEN", "INSECURE", "CONFIG", "DATA_DIR", "RESTORE"] {
+        assert_refused(collect("--id 1", &format!("{name}=\r"), ""), &[name, "is empty"]);
+        assert_refused(collect("--id 1", &format!("{name}X=a"), ""), &[&format!("rename it to PROOFMARK_{name},")]);
+    }
+    for name in ["ROLES_FILE", "TLS_CERT", "private_key"] {
+        assert_refused(collect("--id 1", &format!("{name}=a"), ""), &[name, "PROOFMARK_ROLES"]);
+    }
+    assert_refused(file("roles = ''"), &["`roles`", "empty"]);
+    assert_refused(collect("--cluster 3", "CONFIG=HERE/node.toml", "roles = 'a'"), &["`roles` in", "--cluster"]);
+    assert_eq!(collect("--id 1", "TLS_SERVICE_HOST=a TLS_PORT=tcp://a:1 HISTROY=1MB", "").unwrap(), "--id=1");
 }
 
 #[test]

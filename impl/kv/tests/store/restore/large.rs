@@ -62,7 +62,7 @@ async fn a_restore_without_enough_memory_is_refused_before_it_writes_anything() 
     write_backup(&shell, 256);
     let limit = "ulimit -v 500000";
     let mut node =
-        shell.start_after(limit, &format!("serve --id 1 --peers 1={} --shards 32 --restore backup", address()));
+        shell.start_after(limit, &format!("serve --id 1 --peers 1={} --shards 32 --restore backup --init", address()));
     assert_eq!(node.exit().await, Some(2), "{}", node.output());
     assert_has(&node.output(), "backup: the snapshot needs about 769 MiB of memory, but only ");
     assert_has(&node.output(), "raise `ulimit -v`");
@@ -81,8 +81,19 @@ async fn a_snapshot_above_3_gib_is_restored_within_the_estimated_memory() {
 
     let client = Client::new([&at], without_attempt_timeout());
     let serve = format!("serve --id 1 --peers 1={at} --shards 32");
-    for flags in ["--restore backup", ""] {
-        let mut node = shell.start(&format!("{serve} {flags}"));
+    // The preparation has ended before its memory could be read, so a limit on its address space takes that place.
+    let limit = format!("ulimit -v {}", (3 * keys * MIB + (2 << 30)) >> 10);
+    let mut init = shell.start_after(&limit, &format!("{serve} --restore backup --init"));
+    let prepared = async {
+        while !init.output().contains("prepared ") {
+            assert!(!init.output().contains("error: "), "{}", init.output());
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(15), prepared).await.unwrap();
+    assert_eq!(init.exit().await, Some(0));
+    for start in ["first start", "second start"] {
+        let mut node = shell.start(&serve);
         // Writing and reading 3 GiB can take minutes.
         let started = async {
             while !node.output().contains("listening on") {
@@ -92,7 +103,7 @@ async fn a_snapshot_above_3_gib_is_restored_within_the_estimated_memory() {
         };
         tokio::time::timeout(Duration::from_mins(15), started).await.unwrap();
         let peak = Status::from_file(format!("/proc/{}/status", node.id())).unwrap().vmhwm.unwrap() << 10;
-        println!("`{flags}`: {} MiB", peak / MIB);
+        println!("{start}: {} MiB", peak / MIB);
         assert!(peak <= 3 * keys * MIB + (256 << 20), "{peak} bytes");
         for key in (0..SHARDS).map(|shard| format!("{shard}/{}", keys / SHARDS - 1)) {
             assert!(client.get(key).await.unwrap().unwrap().value == vec![0; MIB as usize]);

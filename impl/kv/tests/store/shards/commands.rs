@@ -54,11 +54,16 @@ async fn the_guide_works_as_written() {
     let cluster = terminal.start(&lines.next().unwrap().replace('&', &format!("--port {port}")));
     let nodes = cluster.prints("Ctrl-C").await;
     let (mut jobs, mut output) = (Vec::new(), String::new());
+    let mut added = String::new();
     for mut line in lines {
         if line.contains("--join CLUSTER") {
-            let words: Vec<_> = suggested(&output).split(' ').collect();
+            added.clone_from(&output);
+        }
+        if line.contains("--peers PEERS") {
+            let commands: Vec<_> = added.lines().skip(1).map(suggested).collect();
+            let words: Vec<_> = commands[0].split(' ').collect();
             line = line.replace("PEERS", words[4]).replace("CLUSTER", words[6]);
-            assert_has(&line, suggested(&output));
+            assert_has(&line, commands[usize::from(!line.contains("--init"))]);
         }
         if let Some(job) = line.strip_suffix('&') {
             jobs.push(terminal.start(job));
@@ -180,7 +185,7 @@ async fn settings_that_do_not_fit_are_refused() {
         ("@ --shards 4 --domain 'a b'", "a domain has 1 to 64 letters"),
         ("@ --shards 4 --remove-dead-after 1ms", "at least the election timeout"),
         ("@ --shards 4 --remove-dead-after 1m --probe-period 0", "needs the failure detector"),
-        ("@ --domain a", "--domain needs a store with shards"),
+        ("@ --init --domain a", "--domain needs a store with shards"),
         ("@ --data-dir plain --moves 1", "--moves needs a store with shards"),
         ("@ --data-dir plain --shards 4", "with no shards, so it cannot have 4; remove --shards, or save a snapshot"),
         ("kv snapshot save file --from sharded --from plain", "give only the directories of one cluster"),

@@ -3,18 +3,16 @@
 use super::backups::{restore, sequencer_at};
 use super::{fill, placement_with, put, read_all};
 use crate::cluster::{address, assert_has, patient, wait_until};
+use crate::init::changes;
 use crate::operations::healthy;
 use crate::process::Shell;
 use proofmark_impl::kv::shards::shard_of;
 use proofmark_impl::kv::{Client, KeyValue, TxnRequest};
 use rustix::process::Signal;
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::SystemTime;
 use tokio::task::JoinSet;
 
 /// A salvaged file, after its restore.
@@ -64,12 +62,6 @@ async fn count(client: Client, writer: usize, acknowledged: Arc<[AtomicU64; WRIT
         }
         acknowledged[writer].store(number, Ordering::Relaxed);
     }
-}
-
-/// Returns the time of the last change of each file and directory below a path.
-fn changes(path: &Path) -> BTreeMap<PathBuf, SystemTime> {
-    let below = path.read_dir().into_iter().flatten().flat_map(|child| changes(&child.unwrap().path()));
-    below.chain([(path.to_owned(), path.metadata().unwrap().modified().unwrap())]).collect()
 }
 
 #[tokio::test]
@@ -148,7 +140,7 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     let json = shell.kv("snapshot status text --format json").await;
     assert_has(&json, &format!(r#""missing_shards":[{}]"#, lost.join(",")));
     assert!(!shell.kv("snapshot status three").await.contains("LACKS"));
-    let serve = format!("serve --id 1 --peers 1={} --data-dir new --restore text --log-level off", address());
+    let serve = format!("serve --id 1 --peers 1={} --data-dir new --init --restore text --log-level off", address());
     shell.start(&serve).prints(&warning).await;
     assert_eq!(changes(&shell.directory.path().join("data")), before);
 }

@@ -7,8 +7,8 @@ use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_conform::sim::SimRng;
 use proofmark_core::NodeId;
 use proofmark_faults::process::Launch;
-use proofmark_impl::drive::ClusterId;
-use proofmark_impl::kv::{Protocol, ServeOptions, Start, serve};
+use proofmark_impl::drive::{self, ClusterId};
+use proofmark_impl::kv::{Protocol, ServeError, ServeOptions, Start, initialize, serve};
 use proofmark_impl::wal::testing::VolatileDisk;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -118,6 +118,11 @@ fn run(settings: &str) -> Result<(), Box<dyn Error>> {
         std::thread::spawn(move || close.send(io::copy(&mut io::stdin(), &mut io::sink())));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    // A fault can end a first start at any moment, so each start tries to prepare the directory.
+    match runtime.block_on(initialize(options.clone())) {
+        Ok(_) | Err(ServeError::Storage(drive::Error::HasData { .. })) => {}
+        Err(error) => return Err(error.into()),
+    }
     Ok(runtime.block_on(serve(options, async { drop(closed.await) }))?)
 }
 

@@ -1,0 +1,121 @@
+//! The preparation of a new node's data directory.
+
+use super::{Boxed, ServeError, ServeOptions, Start, restore, sharded, shards_in};
+use crate::drive::{Hello, Identity, Storage, Welcome, host};
+use crate::kv::client::statuses;
+use crate::kv::{Backup, ClientOptions, Consensus, Role};
+use proofmark_core::{NodeId, Part};
+use std::collections::BTreeMap;
+use std::io;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// Prepares the data directory of a new node as [`ServeOptions::start`] says, and returns the node's identity.
+///
+/// Call this once for each node, when an operator asks for it. Never call it because [`serve`](super::serve) has found
+/// no data: a wrong path or a missing volume would then found an empty cluster.
+///
+/// # Errors
+/// If the directory has data, if the settings are wrong or do not fit the peers that are running, or if the disk fails.
+/// Nothing is written before all checks have passed.
+pub async fn initialize(options: ServeOptions) -> Result<Identity, ServeError> {
+    boxed(options).await
+}
+
+/// Hides the type of the future, so that it is compiled once.
+fn boxed(mut options: ServeOptions) -> Boxed<Result<Identity, ServeError>> {
+    Box::pin(async move {
+        options.validate().map_err(ServeError::Settings)?;
+        Storage::check_unused(&options.directory, &options.wal)?;
+        options.check_first_start().await.and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
+
+        let identity = options.first_identity();
+        let backup = match std::mem::replace(&mut options.start, Start::New) {
+            Start::Restore(backup) => Some(backup),
+            Start::New | Start::Join(_) => None,
+        };
+        let create = if options.shards.is_some() { sharded::create } else { options.protocol().engine().create };
+        host::blocking(move || create(&options, &identity, backup).map(|()| identity)).await
+    })
+}
+
+/// Writes the directory of a node without shards.
+pub(in crate::kv) fn create_on<L: Consensus>(
+    options: &ServeOptions,
+    identity: &Identity,
+    backup: Option<Backup>,
+) -> Result<(), ServeError> {
+    let records = backup.map(|backup| restore::first_records::<L>(&options.config::<L>(identity), backup));
+    write(options, identity, &records.transpose().map_err(ServeError::Settings)?.unwrap_or_default())
+}
+
+pub(super) fn write<R: Part>(options: &ServeOptions, identity: &Identity, records: &[R]) -> Result<(), ServeError> {
+    Ok(Storage::create(&options.directory, options.wal.clone(), identity, records)?)
+}
+
+impl ServeOptions {
+    /// Asks the peers whether the settings are wrong, or this node has lost its data, and with it its votes. A node
+    /// that joins also learns the number of shards.
+    ///
+    /// The driver refuses a new directory at every handshake, but only if it knew the old one. This check also covers
+    /// directories without an ID and removed members, and fails before the directory is written.
+    async fn check_first_start(&mut self) -> Result<(), String> {
+        let (id, mut peers) = (self.id, self.network.addresses.clone());
+        peers.remove(&id);
+        let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
+        let (welcomes, answers) =
+            tokio::join!(probe(&peers, &options), statuses(peers.clone(), &options, Some(self.cluster())));
+        if let Start::Join(cluster) = self.start {
+            let mut of_cluster = welcomes.iter().filter(|(_, welcome)| welcome.cluster == cluster);
+            self.shards = self.shards.or_else(|| of_cluster.find_map(|(_, welcome)| shards_in(&welcome.protocol)));
+        }
+        self.check_protocols(welcomes)?;
+        let mut errors = answers.values().filter_map(|answer| answer.as_ref().err());
+        if answers.values().all(Result::is_err)
+            && let Some(error) = errors.find(|error| error.kind() == io::ErrorKind::PermissionDenied)
+        {
+            return Err(format!("{error}; founders need the same peers and snapshot, and a new member must join"));
+        }
+        let mut views = answers.values().flatten().filter_map(|status| status.members.get(&id));
+        if views.any(|member| member.has_started || member.role == Role::Removed) {
+            return Err(format!(
+                "the cluster already had a node {id}, but {} has no data; use that node's directory, or remove the \
+                 member and add one with a new ID",
+                self.directory.display()
+            ));
+        }
+        Ok(())
+    }
+
+    /// Fails if peers answer, and all of them run another protocol. One wrong peer must not keep this node out.
+    fn check_protocols(&self, welcomes: Vec<(String, Welcome)>) -> Result<(), String> {
+        let found: BTreeMap<_, _> =
+            welcomes.into_iter().map(|(address, welcome)| (welcome.protocol, address)).collect();
+        let own = self.protocol_name();
+        let Some((other, address)) = found.first_key_value().filter(|_| !found.contains_key(&own)) else {
+            return Ok(());
+        };
+        let shards = if shards_in(other).or(self.shards).is_some() { " and the same --shards" } else { "" };
+        Err(format!(
+            "the node at {address} runs {other}, but this one would run {own}; all members need the same protocol{shards}"
+        ))
+    }
+
+    fn first_identity(&self) -> Identity {
+        let founders =
+            if matches!(self.start, Start::Join(_)) { BTreeMap::new() } else { self.network.addresses.clone() };
+        Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol_name() }
+    }
+}
+
+/// Returns the addresses of the peers that answer a handshake, with their answers.
+async fn probe(peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Vec<(String, Welcome)> {
+    let ask = |address: &String| {
+        let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
+        async move {
+            let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
+            Some((address, welcome.ok()?.ok()?))
+        }
+    };
+    peers.values().map(ask).collect::<JoinSet<_>>().join_all().await.into_iter().flatten().collect()
+}
