@@ -166,9 +166,11 @@ fn results_are_the_same_on_1_2_and_4_processes() {
 #[test]
 fn hosts_search_together_if_they_agree() {
     let here = tempfile::tempdir().unwrap();
+    fs::write(here.path().join("secret"), "5f1d7c0a9be34d6288a1c47e03b6f925\n").unwrap();
     let both = |cases: [&str; 2]| {
         write_hosts(here.path());
-        [1, 0].map(|rank| start(here.path(), &format!("{} --hosts hosts --rank {rank}", cases[rank]))).map(finish)
+        let command = |rank: usize| format!("{} --hosts hosts --secret-file secret --rank {rank}", cases[rank]);
+        [1, 0].map(|rank| start(here.path(), &command(rank))).map(finish)
     };
     let five = "two-phase-commit --bound five";
     let [worker, first] = both([five, five]);
@@ -225,6 +227,7 @@ fn options_that_do_not_fit_are_refused_with_the_cause() {
     let here = tempfile::tempdir().unwrap();
     assert_eq!(run(here.path(), "two-phase-commit --bound five --checkpoint saved --max-depth 5").code, Some(20));
     fs::write(here.path().join("titled"), "My hosts\n").unwrap();
+    fs::write(here.path().join("exposed"), "0.0.0.0:7100\n").unwrap();
     for (arguments, cause) in [
         ("two-phase-commit --bound textbook --resume saved", "bound is `five` there and `textbook` here"),
         ("two-phase-commit --bound five --set participants=4 --resume saved", "participants is `5` there and `4` here"),
@@ -235,6 +238,8 @@ fn options_that_do_not_fit_are_refused_with_the_cause() {
         ("two-phase-commit --bound five --resume other", "there is no checkpoint in other"),
         ("two-phase-commit --bound five --spill titled", "cannot create the directory titled"),
         ("two-phase-commit --bound five --hosts titled --rank 0", "line 1: \"My\" is not an address"),
+        ("two-phase-commit --bound five --hosts exposed --rank 0", "give all hosts the same --secret-file"),
+        ("two-phase-commit --bound five --hosts exposed --rank 0 --secret-file titled", "needs at least 16"),
         ("two-phase-commit --bound five --processes 2 --engine stateright", "only the native engine"),
         ("two-phase-commit --spill files", "available: textbook, five, deep"),
         ("two-phase-commit --simulate --symmetry", "cannot be used with"),

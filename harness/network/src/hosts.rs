@@ -1,13 +1,23 @@
 //! A search on several hosts, each of which starts its own process.
 
-use crate::Dataflow;
 use crate::handshake::Handshake;
+use crate::{Dataflow, Secret};
 use proofmark_check::large::MOST_PROCESSES;
 use std::net::{TcpListener, ToSocketAddrs};
 
 /// The addresses of the processes of a search, in the order of their ranks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hosts(Vec<String>);
+
+/// Who may join a search.
+pub enum Admission {
+    /// Every process of this machine. The search refuses to listen beyond loopback.
+    Loopback,
+    /// The processes that have this secret.
+    Secret(Secret),
+    /// Everyone who can connect.
+    Insecure,
+}
 
 impl Hosts {
     /// Parses a list of `HOST:PORT`. A port alone is on loopback. Lines, spaces, commas and semicolons separate the
@@ -45,28 +55,44 @@ impl Hosts {
         &self.0
     }
 
-    /// Returns whether other machines can reach the address of a process.
-    pub fn is_exposed(&self, rank: usize) -> bool {
-        let mut resolved = self.0.get(rank).and_then(|address| address.to_socket_addrs().ok()).into_iter().flatten();
-        resolved.any(|address| !address.ip().is_loopback())
-    }
-
     /// Listens on the address of this rank, and connects to all other processes. Waits a minute for them, or until
     /// `go_on` fails.
     ///
     /// # Errors
-    /// If the address is not available, or a process is missing or has another list.
-    pub fn connect(&self, rank: usize, go_on: &mut dyn FnMut() -> Result<(), String>) -> Result<Dataflow, String> {
+    /// If the address is not available or not allowed, or a process is missing or has another list or secret.
+    pub fn connect(
+        &self,
+        rank: usize,
+        admission: &Admission,
+        go_on: &mut dyn FnMut() -> Result<(), String>,
+    ) -> Result<Dataflow, String> {
         let size = self.0.len();
         let own = self.0.get(rank).ok_or_else(|| format!("there is no rank {rank}: the last one is {}", size - 1))?;
-        let listener = TcpListener::bind(own).map_err(|error| format!("cannot listen on {own}: {error}"))?;
-        let mut handshake = Handshake::new(listener, (rank, size), 0, go_on)?;
+        let listener = listen(own, admission)?;
+        let secret = match admission {
+            Admission::Secret(secret) => secret,
+            Admission::Loopback | Admission::Insecure => &Secret::public(),
+        };
+        let mut handshake = Handshake::new(listener, (rank, size), secret, go_on)?;
         for (lower, address) in self.0[..rank].iter().enumerate() {
             handshake.call(lower, address)?;
         }
         handshake.accept()?;
         Dataflow::start(handshake.finish()?, rank, self.0.clone())
     }
+}
+
+fn listen(address: &str, admission: &Admission) -> Result<TcpListener, String> {
+    let failed = |error| format!("cannot listen on {address}: {error}");
+    let resolved: Vec<_> = address.to_socket_addrs().map_err(failed)?.collect();
+    let is_exposed = resolved.iter().any(|address| !address.ip().to_canonical().is_loopback());
+    if is_exposed && matches!(admission, Admission::Loopback) {
+        return Err(format!(
+            "anyone who can reach {address} could join the search and change its result\n  give all hosts the same \
+             --secret-file, or accept that risk with --insecure"
+        ));
+    }
+    TcpListener::bind(&resolved[..]).map_err(failed)
 }
 
 fn address(word: &str) -> Option<String> {

@@ -3,7 +3,7 @@
 //! This crate is internal to proofmark: do not depend on it directly.
 //!
 //! [`local`] starts processes on this machine, and [`Hosts`] connects processes that were started on several.
-//! Connections are neither authenticated nor encrypted.
+//! They prove to each other that they have the same [`Secret`]. Their messages are not encrypted.
 
 #![forbid(unsafe_code)]
 
@@ -12,6 +12,8 @@ mod handshake;
 mod hosts;
 pub mod local;
 mod peer;
+mod secret;
 
 pub use dataflow::Dataflow;
-pub use hosts::Hosts;
+pub use hosts::{Admission, Hosts};
+pub use secret::Secret;

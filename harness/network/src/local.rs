@@ -1,7 +1,7 @@
 //! A search on several processes of this machine. Process 0 starts the others, and all listen on loopback only.
 
-use crate::Dataflow;
-use crate::handshake::{Handshake, Secret, broken};
+use crate::handshake::{Handshake, broken};
+use crate::{Dataflow, Secret};
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Child, Command, Stdio};
@@ -10,7 +10,6 @@ use std::process::{Child, Command, Stdio};
 pub struct Children(Vec<Child>);
 
 /// The instructions of a process that was started by [`start`].
-#[derive(Clone, Copy)]
 pub struct Invitation {
     rank: usize,
     size: usize,
@@ -26,20 +25,18 @@ pub struct Invitation {
 pub fn start(size: usize, mut command: Command) -> Result<(Dataflow, Children), String> {
     let listener = listen()?;
     let port = listener.local_addr().map_err(|error| broken(&error))?.port();
-    let mut secret = [0; size_of::<Secret>()];
-    getrandom::fill(&mut secret).map_err(|error| format!("cannot get random bytes: {error}"))?;
-    let secret = Secret::from_le_bytes(secret);
+    let secret = Secret::generate().map_err(|error| broken(&error))?;
     command.stdin(Stdio::piped()).stdout(Stdio::null());
     // Ctrl-C is for process 0, which ends the search in order.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
     let mut children = Children(Vec::new());
     for rank in 1..size {
-        let child = command.env(VARIABLE, format!("{rank} {size} {port} {secret}")).spawn();
+        let child = command.env(VARIABLE, format!("{rank} {size} {port} {}", secret.text())).spawn();
         children.0.push(child.map_err(|error| format!("cannot start process {rank}: {error}"))?);
     }
     let mut all_run = || children.all_run();
-    let mut handshake = Handshake::new(listener, (0, size), secret, &mut all_run)?;
+    let mut handshake = Handshake::new(listener, (0, size), &secret, &mut all_run)?;
     handshake.accept()?;
     let ports: Vec<_> = handshake.ports().into_iter().flat_map(u16::to_le_bytes).collect();
     let streams = handshake.finish()?;
@@ -54,7 +51,12 @@ impl Invitation {
         let text = std::env::var(VARIABLE).ok()?;
         let [rank, size, port, secret] = text.split(' ').collect::<Vec<_>>()[..] else { return None };
         let (rank, size) = (rank.parse().ok()?, size.parse().ok()?);
-        (1..size).contains(&rank).then_some(Self { rank, size, port: port.parse().ok()?, secret: secret.parse().ok()? })
+        (1..size).contains(&rank).then_some(Self {
+            rank,
+            size,
+            port: port.parse().ok()?,
+            secret: Secret::parse(secret).ok()?,
+        })
     }
 
     /// Connects to the other processes. From now on, this process exits as soon as process 0 is gone.
@@ -67,7 +69,7 @@ impl Invitation {
             std::process::exit(1);
         });
         let mut go_on = || Ok(());
-        let mut handshake = Handshake::new(listen()?, (self.rank, self.size), self.secret, &mut go_on)?;
+        let mut handshake = Handshake::new(listen()?, (self.rank, self.size), &self.secret, &mut go_on)?;
         let mut ports = vec![0; self.size * 2];
         let mut first = handshake.call(0, &address(self.port))?;
         first.read_exact(&mut ports).map_err(|error| broken(&error))?;

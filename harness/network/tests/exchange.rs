@@ -1,10 +1,11 @@
 //! Processes, here threads, exchange messages over loopback.
 
 use proofmark_check::large::Network;
-use proofmark_network::{Dataflow, Hosts};
+use proofmark_network::Admission::{self, Loopback};
+use proofmark_network::{Dataflow, Hosts, Secret};
 use proofmark_test_support::reserve_ports;
-use std::io::Write;
-use std::net::TcpStream;
+use std::io::{Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::thread;
 
 fn hosts(size: usize) -> Hosts {
@@ -15,7 +16,7 @@ fn hosts(size: usize) -> Hosts {
 fn on_each<R: Send>(hosts: &Hosts, work: impl Fn(Dataflow) -> R + Sync) -> Vec<R> {
     thread::scope(|scope| {
         let work = &work;
-        let start = |rank| scope.spawn(move || work(hosts.connect(rank, &mut || Ok(())).unwrap()));
+        let start = |rank| scope.spawn(move || work(hosts.connect(rank, &Loopback, &mut || Ok(())).unwrap()));
         let threads: Vec<_> = (0..hosts.addresses().len()).map(start).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     })
@@ -69,7 +70,8 @@ fn a_process_that_leaves_is_named() {
 fn a_stranger_is_ignored() {
     let hosts = hosts(2);
     thread::scope(|scope| {
-        let greet = |rank| hosts.connect(rank, &mut || Ok(())).unwrap().exchange(vec![vec![rank as u8]; 2]).unwrap();
+        let greet =
+            |rank| hosts.connect(rank, &Loopback, &mut || Ok(())).unwrap().exchange(vec![vec![rank as u8]; 2]).unwrap();
         let first = scope.spawn(move || greet(0));
         let tries = std::iter::repeat_with(|| {
             thread::sleep(std::time::Duration::from_millis(10));
@@ -80,18 +82,71 @@ fn a_stranger_is_ignored() {
     });
 }
 
+fn secret(text: &str) -> Admission {
+    Admission::Secret(Secret::parse(text).unwrap())
+}
+
+#[test]
+fn only_a_process_with_the_secret_joins() {
+    let hosts = hosts(2);
+    let greet = |rank, admission| hosts.connect(rank, &admission, &mut || Ok(()))?.exchange(vec![vec![rank as u8]; 2]);
+    thread::scope(|scope| {
+        let first = scope.spawn(|| greet(0, secret(SECRET)));
+        for stranger in [secret("the secret of another search"), Loopback, Admission::Insecure] {
+            let error = greet(1, stranger).unwrap_err();
+            assert!(error.contains("has another secret; give all hosts the same --secret-file"), "{error}");
+        }
+        let second = greet(1, secret(&format!("{SECRET}\r\n")));
+        assert_eq!([second.unwrap(), first.join().unwrap().unwrap()], [[[0], [1]]; 2]);
+    });
+}
+
+/// The listener here returns the caller's own greeting and proof, with the rank of process 0.
+#[test]
+fn a_listener_without_the_secret_neither_learns_it_nor_is_accepted() {
+    let hosts = hosts(2);
+    let listener = TcpListener::bind(&hosts.addresses()[0]).unwrap();
+    thread::scope(|scope| {
+        let caller = scope.spawn(|| hosts.connect(1, &secret(SECRET), &mut || Ok(())).err().unwrap());
+        let (mut stream, _) = listener.accept().unwrap();
+        let (mut greeting, mut proof) = ([0; 36], [0; 32]);
+        stream.read_exact(&mut greeting).unwrap();
+        greeting[17] = 0;
+        stream.write_all(&greeting).unwrap();
+        stream.read_exact(&mut proof).unwrap();
+        stream.write_all(&proof).unwrap();
+
+        assert!(caller.join().unwrap().contains("has another secret"));
+        assert!(!String::from_utf8_lossy(&[&greeting[..], &proof].concat()).contains(SECRET));
+    });
+}
+
+/// The port is taken, so no case listens beyond loopback: an allowed one gets as far as that error.
+#[cfg(target_os = "linux")]
+#[test]
+fn listening_beyond_loopback_needs_a_secret_or_consent() {
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let hosts = Hosts::parse(&format!("0.0.0.0:{}", taken.local_addr().unwrap().port())).unwrap();
+    let error = |admission| hosts.connect(0, &admission, &mut || Ok(())).err().unwrap();
+
+    assert!(error(Loopback).contains("--secret-file, or accept that risk with --insecure"));
+    for allowed in [secret(SECRET), Admission::Insecure] {
+        assert!(error(allowed).starts_with("cannot listen on 0.0.0.0"));
+    }
+}
+
 #[test]
 fn different_lists_are_refused() {
     let three = hosts(3);
     let two = Hosts::parse(&three.addresses()[..2].join("\n")).unwrap();
     thread::scope(|scope| {
-        let first = scope.spawn(|| two.connect(0, &mut || Ok(())).err().unwrap());
-        let error = three.connect(1, &mut || Ok(())).err().unwrap();
+        let first = scope.spawn(|| two.connect(0, &Loopback, &mut || Ok(())).err().unwrap());
+        let error = three.connect(1, &Loopback, &mut || Ok(())).err().unwrap();
         assert!(error.contains("process 0 of 2, and this is process 1 of 3"), "{error}");
         assert!(first.join().unwrap().contains("process 1 of 3, and this is process 0 of 2"));
     });
-    assert!(two.connect(2, &mut || Ok(())).err().unwrap().contains("no rank 2"));
-    assert_eq!(two.connect(0, &mut || Err("stopped".to_owned())).err().unwrap(), "stopped");
+    assert!(two.connect(2, &Loopback, &mut || Ok(())).err().unwrap().contains("no rank 2"));
+    assert_eq!(two.connect(0, &Loopback, &mut || Err("stopped".to_owned())).err().unwrap(), "stopped");
 }
 
 /// A worker that never parks would have no voluntary context switches here, and would slow down the one that it awaits.
@@ -113,3 +168,5 @@ fn a_process_sleeps_while_it_waits() {
     });
     assert!(slept[0] >= 10, "{slept:?}");
 }
+
+const SECRET: &str = "the secret of this search";

@@ -25,12 +25,18 @@ pub(crate) struct Scale {
     /// Number of processes on this machine; --memory and --threads apply to each
     #[arg(long, value_name = "N", value_parser = value_parser!(u8).range(1..=MOST_PROCESSES as i64))]
     pub(crate) processes: Option<u8>,
-    /// File with the HOST:PORT of each process; run the same command on each host, in a trusted network
+    /// File with the HOST:PORT of each process; run the same command on each host
     #[arg(long, value_name = "FILE", requires = "rank", conflicts_with = "processes")]
     pub(crate) hosts: Option<PathBuf>,
     /// Index of this process in --hosts, from 0; process 0 prints the result
     #[arg(long, value_name = "N", requires = "hosts")]
     pub(crate) rank: Option<usize>,
+    /// File with a secret of at least 16 characters, which every process of --hosts must have
+    #[arg(long, value_name = "FILE", requires = "hosts")]
+    pub(crate) secret_file: Option<PathBuf>,
+    /// Listen beyond loopback without a secret, so that anyone who can connect can change the result
+    #[arg(long, requires = "hosts", conflicts_with = "secret_file")]
+    pub(crate) insecure: bool,
 }
 
 /// Options for random walks.

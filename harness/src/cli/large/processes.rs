@@ -7,7 +7,7 @@ use crate::cli::{Failure, interrupt};
 use proofmark_check::Options;
 use proofmark_check::large::Plan;
 use proofmark_network::local::{self, Children, Invitation};
-use proofmark_network::{Dataflow, Hosts};
+use proofmark_network::{Admission, Dataflow, Hosts, Secret};
 use std::any::Any;
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +16,7 @@ use std::time::Instant;
 /// Starts or meets the other processes.
 pub(super) fn connect(plan: Plan, scale: &Scale, options: &Options) -> Result<Large, Failure> {
     let (dataflow, children) = match scale.hosts.as_ref().zip(scale.rank) {
-        Some((file, rank)) => (meet_hosts(file, rank)?, None),
+        Some((file, rank)) => (meet_hosts(file, rank, &admission(scale)?)?, None),
         None => meet_local(scale.local_processes()).map_err(Failure::Lost)?,
     };
     let (started, timeout) = (Instant::now(), options.timeout);
@@ -39,13 +39,19 @@ fn meet_local(processes: usize) -> Result<(Dataflow, Option<Children>), String> 
     local::start(processes, command).map(|(dataflow, children)| (dataflow, Some(children)))
 }
 
-fn meet_hosts(file: &Path, rank: usize) -> Result<Dataflow, Failure> {
+fn admission(scale: &Scale) -> Result<Admission, Failure> {
+    match &scale.secret_file {
+        Some(file) => Secret::parse(&proofmark_input::read(file)?)
+            .map(Admission::Secret)
+            .map_err(|error| Failure::Usage(format!("--secret-file {}: {error}", file.display()))),
+        None if scale.insecure => Ok(Admission::Insecure),
+        None => Ok(Admission::Loopback),
+    }
+}
+
+fn meet_hosts(file: &Path, rank: usize, admission: &Admission) -> Result<Dataflow, Failure> {
     let refuse = |error| Failure::Usage(format!("--hosts {}: {error}", file.display()));
     let hosts = Hosts::parse(&proofmark_input::read(file)?).map_err(refuse)?;
-    if hosts.is_exposed(rank) {
-        let address = &hosts.addresses()[rank];
-        note(format_args!("warning: anyone who can reach {address} can join the search and change its result"));
-    }
     let (started, mut is_told) = (Instant::now(), false);
     let mut go_on = || {
         if started.elapsed().as_secs() >= 3 && !std::mem::replace(&mut is_told, true) {
@@ -53,5 +59,5 @@ fn meet_hosts(file: &Path, rank: usize) -> Result<Dataflow, Failure> {
         }
         if interrupt::by_user() { Err("interrupted".to_owned()) } else { Ok(()) }
     };
-    hosts.connect(rank, &mut go_on).map_err(refuse)
+    hosts.connect(rank, admission, &mut go_on).map_err(refuse)
 }
