@@ -210,7 +210,9 @@ pub fn judge_by_some_links(
     };
     let by_runs = || judge_by_runs(links, system, mutant, repetitions, &plan, watch);
     // One thread drives the paths of the model.
-    let by_paths = || links.contains(&Link::ModelDrivenTests).then(|| system.links.drive(&plan(0), watch)).transpose();
+    let by_paths = || {
+        if links.contains(&Link::ModelDrivenTests) { system.links.drive(&plan(0), watch).map(Some) } else { Ok(None) }
+    };
     let (by_runs, by_paths) = rayon::join(by_runs, by_paths);
     let mut results = by_runs?;
     if let Some((driven, _)) = by_paths? {

@@ -4,7 +4,7 @@ mod load;
 mod migrate;
 
 pub(crate) use load::{Spans, model_of, read};
-pub use load::{load, parse_named};
+pub use load::{current_property, load, parse_named};
 pub use proofmark_row::replay::{
     Departure, Replay, ReplayedScript, Script, ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation, departed,
     is_script,

@@ -3,7 +3,6 @@
 use super::ExplorerState;
 use crate::view::{CounterexampleView, KeptRow, KeptView, RunView, StartView};
 use crate::{RequestError, export};
-use proofmark_check::counterexample_file::current_name;
 use proofmark_check::panics;
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::Case;
@@ -21,7 +20,10 @@ impl ExplorerState {
         for id in self.store.ids() {
             let saved = input::read(&self.store.path(&id)).ok();
             if let Some(mut saved) = saved.and_then(|text| serde_json::from_str::<Saved>(&text).ok()) {
-                saved.property = self.current_property(&saved).to_owned();
+                // A model that panics must not hide the other files.
+                if let Ok(property) = panics::catch(|| replay::current_property(&self.registry, &saved).to_owned()) {
+                    saved.property = property;
+                }
                 rows.insert(id.clone(), self.kept_row(id, &saved));
             }
         }
@@ -29,17 +31,6 @@ impl ExplorerState {
             rows.insert(id.clone(), self.kept_row(id.clone(), saved));
         }
         KeptView { counterexamples: rows.into_values().collect() }
-    }
-
-    /// Returns today's name of a stored property, or the stored name if this program cannot build the file's model.
-    fn current_property<'a>(&self, saved: &'a Saved) -> &'a str {
-        let claims = panics::catch(|| {
-            let entry = self.registry.find(&saved.model).ok()?;
-            let case = entry.case(Some(&saved.bound), &saved.settings(), saved.mutant.as_deref()).ok()?;
-            Some(case.subject.claims())
-        });
-        let claims = claims.unwrap_or_default().unwrap_or_default();
-        current_name(&saved.property, claims.iter().map(|claim| claim.name))
     }
 
     fn kept_row(&self, id: String, saved: &Saved) -> KeptRow {

@@ -63,24 +63,32 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
         .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
 
     let claims = case.subject.claims();
-    let stated = || claims.iter().map(|claim| claim.name).chain(stated_at_some_bound(entry));
-    if saved.kind != driver::KIND {
-        let property = current_name(&saved.property, stated()).to_owned();
-        saved.property = property;
-    }
-
+    saved.property = current_property(registry, &saved).to_owned();
     if saved.kind == driver::KIND {
         // Its property is a rule for runs, which the model does not state.
     } else if saved.property.is_empty() {
         name_violation(&mut saved, &case);
     } else if let Some(claim) = claims.iter().find(|claim| claim.name == saved.property) {
         claim.kind.clone_into(&mut saved.kind);
-    } else if !stated().any(|name| name == saved.property) {
+    } else if !stated_at_some_bound(entry).any(|name| name == saved.property) {
         let what = format!("{} property of {}", saved.kind, saved.model);
         let names = claims.iter().map(|claim| claim.name);
         return Err(Wrong::from_input_error(&InputError::unknown(&what, &saved.property, names), spans.property));
     }
     Ok((saved, case))
+}
+
+/// Returns today's name of a file's property. It builds the file's model only if that name may have changed.
+pub fn current_property<'a>(registry: &Registry, saved: &'a Saved) -> &'a str {
+    if saved.kind == driver::KIND {
+        return &saved.property;
+    }
+    let stated = model_of(registry, saved).into_iter().flat_map(|entry| {
+        let case = entry.case(Some(&saved.bound), &saved.settings(), saved.mutant.as_deref());
+        let own = case.into_iter().flat_map(|case| case.subject.claims()).map(|claim| claim.name);
+        own.chain(stated_at_some_bound(entry))
+    });
+    current_name(&saved.property, stated)
 }
 
 /// Reads the text of a file in either format, without a look at its model.

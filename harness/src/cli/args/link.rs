@@ -18,44 +18,26 @@ pub(super) fn parser() -> impl TypedValueParser<Value = Link> {
 /// The ways to write a link on the command line.
 struct LinkValue {
     link: Link,
-    name: &'static str,
     help: &'static str,
 }
 
 impl LinkValue {
     fn by_name(&self) -> PossibleValue {
-        PossibleValue::new(self.name).help(self.help)
+        PossibleValue::new(self.link.hyphenated()).help(self.help)
     }
 
     fn by_code(&self) -> PossibleValue {
-        PossibleValue::new(self.link.code()).help(format!("Same as {}", self.name))
+        PossibleValue::new(self.link.code()).help(format!("Same as {}", self.link.hyphenated()))
     }
 }
 
 static VALUES: [LinkValue; 5] = [
-    LinkValue {
-        link: Link::Refinement,
-        name: "refinement",
-        help: "The model allows every step of the code, at small bounds",
-    },
-    LinkValue {
-        link: Link::TraceValidation,
-        name: "trace-validation",
-        help: "Simulated runs with faults are behaviours of the model",
-    },
+    LinkValue { link: Link::Refinement, help: "The model allows every step of the code, at small bounds" },
+    LinkValue { link: Link::TraceValidation, help: "Simulated runs with faults are behaviours of the model" },
     LinkValue {
         link: Link::ModelDrivenTests,
-        name: "model-driven-tests",
         help: "The code can take the model's steps; for a `Protocol`, only those that need no message",
     },
-    LinkValue {
-        link: Link::ClientHistories,
-        name: "client-histories",
-        help: "The client histories of simulated runs are linearizable",
-    },
-    LinkValue {
-        link: Link::Interleavings,
-        name: "interleavings",
-        help: "The model allows every interleaving of threads",
-    },
+    LinkValue { link: Link::ClientHistories, help: "The client histories of simulated runs are linearizable" },
+    LinkValue { link: Link::Interleavings, help: "The model allows every interleaving of threads" },
 ];

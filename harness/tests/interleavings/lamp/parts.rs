@@ -139,8 +139,15 @@ impl Catalogued for Dark {
     }
 
     fn bounds() -> Vec<Bound> {
-        let (about, constants, properties) = ("one lamp", Vec::new(), PropertySet::All);
-        vec![Bound { name: "ci", about, profile: Profile::Ci, constants, properties, expected: &[], counts: None }]
+        vec![Bound {
+            name: "ci",
+            about: "one lamp",
+            profile: Profile::Ci,
+            constants: Vec::new(),
+            properties: PropertySet::All,
+            expected: &[],
+            counts: None,
+        }]
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
