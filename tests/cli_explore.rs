@@ -50,16 +50,67 @@ impl Drop for Running {
     }
 }
 
-/// Starts the explorer with these arguments. Returns its process and the address of its API.
-fn serve(directory: &Path, arguments: &[&str]) -> (Running, String) {
-    let mut command = proofmark(directory);
-    command.args(["explore", "--listen", "127.0.0.1:0", "--format", "json"]).args(arguments);
-    let mut child = Running(command.stdout(Stdio::piped()).spawn().unwrap());
+/// The API of a running explorer.
+struct Api {
+    url: String,
+    bearer: String,
+}
+
+impl Api {
+    fn get(&self, path: &str) -> Result<Value, ureq::Error> {
+        ureq::get(format!("{}{path}", self.url)).header("authorization", &self.bearer).call()?.body_mut().read_json()
+    }
+
+    fn post(&self, path: &str, body: &Value) -> Result<Value, ureq::Error> {
+        let request = ureq::post(format!("{}{path}", self.url)).header("authorization", &self.bearer);
+        request.send_json(body)?.body_mut().read_json()
+    }
+}
+
+/// Starts the explorer with these arguments.
+fn serve(directory: &Path, arguments: &[&str]) -> (Running, Api) {
+    let (child, started) = start(proofmark(directory), arguments);
+    let token = started["token"].as_str().unwrap();
+    let page = started["url"].as_str().unwrap().strip_suffix(&format!("#token={token}")).unwrap();
+    (child, Api { url: format!("{page}api/v1"), bearer: format!("Bearer {token}") })
+}
+
+/// Starts the explorer, and returns its process and its first line.
+fn start(mut program: Command, arguments: &[&str]) -> (Running, Value) {
+    program.args(["explore", "--listen", "127.0.0.1:0", "--format", "json"]).args(arguments);
+    let mut child = Running(program.stdout(Stdio::piped()).spawn().unwrap());
 
     let mut line = String::new();
     BufReader::new(child.0.stdout.take().unwrap()).read_line(&mut line).unwrap();
-    let started: Value = serde_json::from_str(&line).unwrap();
-    (child, format!("{}api/v1", started["url"].as_str().unwrap()))
+    (child, serde_json::from_str(&line).unwrap())
+}
+
+/// Every account can read the command lines of all processes.
+#[cfg(target_os = "linux")]
+#[test]
+fn the_browser_gets_the_token_through_a_private_file() {
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt;
+
+    // This stands in for the browser, and leaves its argument as the target of a link.
+    let directory = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink("/bin/ln", directory.path().join("ln")).unwrap();
+    let opener = directory.path().join("xdg-open");
+    fs::write(&opener, "#!/bin/sh\nln -s \"$1\" opened\n").unwrap();
+    fs::set_permissions(&opener, fs::Permissions::from_mode(0o755)).unwrap();
+
+    let mut program = proofmark(directory.path());
+    program.env("PATH", directory.path());
+    let (_child, started) = start(program, &["voting", "--open"]);
+    let opened = (0..6_000).find_map(|_| {
+        std::thread::sleep(std::time::Duration::from_millis(10));
+        fs::read_link(directory.path().join("opened")).ok()
+    });
+    let page = directory.path().join(opened.expect("the browser starts within a minute"));
+
+    assert!(!page.to_str().unwrap().contains(started["token"].as_str().unwrap()));
+    assert_eq!(page.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    assert!(fs::read_to_string(page).unwrap().contains(&format!("url={}", started["url"].as_str().unwrap())));
 }
 
 #[cfg(unix)]
@@ -68,9 +119,7 @@ fn it_serves_until_it_is_told_to_stop_also_during_a_check() {
     use rustix::process::{Pid, Signal, kill_process};
     let directory = tempfile::tempdir().unwrap();
     let (mut child, api) = serve(directory.path(), &["single-decree-paxos", "--bound", "deep"]);
-    let ask = |path: &str, body: &Value| -> Value {
-        ureq::post(format!("{api}{path}")).send_json(body).unwrap().body_mut().read_json().unwrap()
-    };
+    let ask = |path: &str, body: &Value| api.post(path, body).unwrap();
     let opened = ask("/cases", &serde_json::json!({ "model": "single-decree-paxos", "bound": "deep" }));
     let case = opened["case"].as_str().unwrap();
     assert_eq!(ask(&format!("/cases/{case}/check"), &serde_json::json!({}))["state"], "running");
@@ -88,8 +137,7 @@ fn the_start_page_is_the_default_unless_a_model_is_chosen() {
     let directory = tempfile::tempdir().unwrap();
     for (choice, is_default) in [(&[][..], true), (&["voting"], false), (&["--bound", "ci"], false)] {
         let (_child, api) = serve(directory.path(), choice);
-        let page: Value = ureq::get(format!("{api}/start-page")).call().unwrap().body_mut().read_json().unwrap();
-        assert_eq!(page["is_default"], is_default, "{choice:?}");
+        assert_eq!(api.get("/start-page").unwrap()["is_default"], is_default, "{choice:?}");
     }
 }
 
@@ -101,7 +149,7 @@ fn a_simulated_run_that_passes_has_no_file() {
 
     for seed in [1, u64::MAX] {
         let run = serde_json::json!({ "kind": "seed", "system": "two-phase-commit", "seed": seed });
-        let response = ureq::post(format!("{api}/files?format=json")).send_json(&run);
+        let response = api.post("/files?format=json", &run);
         assert!(matches!(response, Err(ureq::Error::StatusCode(400))), "seed {seed}: {response:?}");
     }
 }

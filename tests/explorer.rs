@@ -23,10 +23,15 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 use tempfile::TempDir;
 use tokio::sync::oneshot;
+use ureq::http::header::AUTHORIZATION;
+use ureq::http::{HeaderValue, Request};
+use ureq::middleware::MiddlewareNext;
 
 /// A server of our own, until it is dropped.
 struct Site {
     address: SocketAddr,
+    token: String,
+    /// A client that sends the token.
     agent: ureq::Agent,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
@@ -49,6 +54,7 @@ impl Site {
         let server = Server::bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = server.address();
         let access = Access::to(address).unwrap();
+        let token = access.token().to_owned();
         let (stop, stopped) = oneshot::channel();
         let thread = std::thread::spawn(move || {
             let stop = async {
@@ -56,7 +62,14 @@ impl Site {
             };
             server.run(desk, access, stop).unwrap();
         });
-        Self { address, agent: agent(), stop: Some(stop), thread: Some(thread), directory }
+        Self {
+            address,
+            agent: agent_with(&token, Duration::from_mins(1)),
+            token,
+            stop: Some(stop),
+            thread: Some(thread),
+            directory,
+        }
     }
 
     fn url(&self, path: &str) -> String {
@@ -99,6 +112,17 @@ impl Drop for Site {
 fn agent() -> ureq::Agent {
     let config = ureq::Agent::config_builder().http_status_as_error(false);
     config.timeout_global(Some(Duration::from_mins(1))).build().into()
+}
+
+/// Returns a client that sends the token with each request.
+fn agent_with(token: &str, timeout: Duration) -> ureq::Agent {
+    let bearer = HeaderValue::from_str(&format!("Bearer {token}")).unwrap();
+    let authorize = move |mut request: Request<ureq::SendBody<'_>>, next: MiddlewareNext<'_>| {
+        request.headers_mut().insert(AUTHORIZATION, bearer.clone());
+        next.handle(request)
+    };
+    let config = ureq::Agent::config_builder().http_status_as_error(false).middleware(authorize);
+    config.timeout_global(Some(timeout)).build().into()
 }
 
 fn read(mut answer: ureq::http::Response<ureq::Body>) -> (u16, Value) {

@@ -158,7 +158,9 @@ fn nothing_is_served_in_ci() {
 /// A child process that runs `explore!`.
 struct Explorer {
     process: Process,
+    /// The address of the page, without the token.
     url: String,
+    token: String,
     _directory: TempDir,
 }
 
@@ -178,25 +180,32 @@ impl Explorer {
         });
 
         let output = process.output();
-        let url = output.split_whitespace().find(|word| word.starts_with("http://")).unwrap().to_owned();
-        Some(Self { process, url, _directory: directory })
+        let printed = output.split_whitespace().find(|word| word.starts_with("http://")).unwrap();
+        let (url, token) = printed.split_once("#token=").unwrap();
+        Some(Self { process, url: url.to_owned(), token: token.to_owned(), _directory: directory })
     }
 
     /// Returns the ID in the only link to a counterexample of the model.
     fn offered_id(&self, model: &str) -> String {
         let output = self.process.output();
-        let link = format!("{}#model={model}&counterexample=", self.url);
+        let link = format!("{}#token={}&model={model}&counterexample=", self.url, self.token);
         let ids: Vec<_> = output.split_whitespace().filter_map(|word| word.strip_prefix(&link)).collect();
         assert_eq!(ids.len(), 1, "{output}");
         ids[0].to_owned()
     }
 
     fn get(&self, path: &str) -> Value {
-        ureq::get(format!("{}api/v1/{path}", self.url)).call().unwrap().body_mut().read_json().unwrap()
+        let request = ureq::get(format!("{}api/v1/{path}", self.url));
+        request.header("authorization", self.bearer()).call().unwrap().body_mut().read_json().unwrap()
     }
 
     fn post(&self, path: &str, body: &Value) -> Value {
-        ureq::post(format!("{}api/v1/{path}", self.url)).send_json(body).unwrap().body_mut().read_json().unwrap()
+        let request = ureq::post(format!("{}api/v1/{path}", self.url));
+        request.header("authorization", self.bearer()).send_json(body).unwrap().body_mut().read_json().unwrap()
+    }
+
+    fn bearer(&self) -> String {
+        format!("Bearer {}", self.token)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The server itself: its access check, bad requests, its queues and the description of its API.
 
-use super::{Site, list, read, text};
+use super::{Site, agent, agent_with, list, read, text};
 use proofmark::registry;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -81,6 +81,22 @@ fn nobody_else_is_answered() {
     assert_eq!(site.get("/models").0, 200);
 }
 
+/// Other accounts of the machine can connect to loopback too.
+#[test]
+fn every_route_needs_the_token() {
+    let site = Site::of(registry());
+    let (_, document) = site.get("/openapi.json");
+    let described = document["paths"].as_object().unwrap().keys().map(|path| path.replace(['{', '}'], ""));
+
+    for path in described.chain(["/api/v1/openapi.json".to_owned()]) {
+        let url = format!("http://{}{path}", site.address);
+        for stranger in [agent(), agent_with(&"0".repeat(site.token.len()), Duration::from_mins(1))] {
+            assert_eq!(stranger.get(&url).call().unwrap().status(), 401, "{path}");
+            assert_eq!(stranger.post(&url).send_empty().unwrap().status(), 401, "{path}");
+        }
+    }
+}
+
 /// A search lets others in between, and ends when nobody waits for it any more.
 #[test]
 fn a_long_search_keeps_nobody_waiting() {
@@ -90,8 +106,7 @@ fn a_long_search_keeps_nobody_waiting() {
     let goal = json!({ "from": start, "goal": { "kind": "predicate", "text": "size(msgs) < 0" } });
     // Five leave at once; with four turns for searches, the sixth would wait for theirs.
     for _ in 0..5 {
-        let config = ureq::Agent::config_builder().timeout_global(Some(Duration::from_millis(300)));
-        let agent: ureq::Agent = config.build().into();
+        let agent = agent_with(&site.token, Duration::from_millis(300));
         assert!(agent.post(site.url(&format!("/cases/{case}/find"))).send_json(&goal).is_err(), "it takes longer");
     }
     let begun = std::time::Instant::now();

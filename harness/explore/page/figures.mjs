@@ -413,13 +413,11 @@ async function clusters() {
       child.on("error", fail);
       child.on("exit", (code) => fail(new Error(`the program ended with ${code}`)));
     });
+    const [home, token] = address.split("#token=");
+    const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
     const ask = async (path, body) => {
-      const sent = body && {
-        method: "POST",
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify(body),
-      };
-      const response = await fetch(`${address}api/v1/${path}`, sent);
+      const sent = body && { method: "POST", body: JSON.stringify(body) };
+      const response = await fetch(`${home}api/v1/${path}`, { headers, ...sent });
       if (!response.ok) throw new Error(await response.text());
       return response.json();
     };

@@ -290,6 +290,7 @@ function chunk(name, data) {
 const wanted = process.argv.slice(2);
 const directory = await mkdtemp(join(tmpdir(), "pictures-"));
 const { child, address } = await start(directory);
+const [origin, token] = address.split("/#token=");
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   args: ["--disable-lcd-text", "--font-render-hinting=none"],
@@ -299,7 +300,8 @@ try {
   for (const [name, scene] of Object.entries(scenes)) {
     if (wanted.length > 0 && !wanted.includes(name)) continue;
     const context = await browser.newContext({
-      baseURL: address,
+      baseURL: origin,
+      storageState: { cookies: [], origins: [{ origin, localStorage: [{ name: "token", value: token }] }] },
       viewport: { width: 1280, height: 800 },
       colorScheme: "light",
       reducedMotion: "reduce",

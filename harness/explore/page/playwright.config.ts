@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
 // One browser, one server: the tests are about the page, and a machine of two cores has no more to give. The server is
-// the program itself, with the page that was built into it; another that already runs is named by `EXPLORER`.
+// the program itself, with the page that was built into it; another that already runs is named by `EXPLORER`
+// and `EXPLORER_TOKEN`.
 const listen = "127.0.0.1:7079";
 const named = process.env["PROOFMARK"] ?? "proofmark";
 const program = named.includes("/") ? resolve(named) : named;
@@ -41,7 +42,8 @@ export default defineConfig({
         webServer: {
           command: `exec "${program}" explore single-decree-paxos --listen ${listen}`,
           cwd: fresh(),
-          url: `http://${listen}/api/v1/models`,
+          // Playwright passes the group on to the tests, as the variable `EXPLORER_TOKEN`.
+          wait: { stdout: /#token=(?<explorer_token>\w+)\n/ },
           timeout: 30_000,
         },
       }),

@@ -210,7 +210,7 @@ pub(super) struct Explore {
     pub(super) model: Option<String>,
     #[command(flatten)]
     pub(super) variant: Variant,
-    /// Address to listen on, such as 127.0.0.1:8080; other machines need the token that is printed
+    /// Address to listen on, such as 127.0.0.1:8080
     #[arg(long, value_name = "ADDR", value_parser = address)]
     pub(super) listen: Option<SocketAddr>,
     /// Open a browser

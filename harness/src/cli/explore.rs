@@ -156,5 +156,5 @@ fn refuse(refused: RequestError) -> Failure {
     }
 }
 
-/// Directory of the page of a file whose model is missing, unless `--export` names another.
+/// Directory of the pages that are written without `--export`.
 const PAGES: &str = ".proofmark/pages";

@@ -1,8 +1,9 @@
-/** The server over HTTP. A token that came with the page's address goes along with every request. */
+/** The server over HTTP. Each request carries the token. */
 
 import type { CheckStatus, Path, Refusal } from "./api";
 import { readJson, writeJson } from "./json";
 import type { Server } from "./server";
+import { currentToken } from "./token";
 
 const base = "api/v1";
 
@@ -16,9 +17,9 @@ class Refused extends Error {
   }
 }
 
-export function httpServer(token: string | null): Server {
+export function httpServer(): Server {
   const ask = async <T>(path: string, options: { body?: unknown; signal?: AbortSignal } = {}): Promise<T> =>
-    readJson<T>(await (await respond(token, path, options)).text());
+    readJson<T>(await (await respond(path, options)).text());
   const of = (model: string) => `cases/${encodeURIComponent(model)}`;
 
   /** A server that was started again, or that put the case away, has forgotten it: it is told of it once, and asked again. */
@@ -71,7 +72,7 @@ export function httpServer(token: string | null): Server {
     startCheck: (model, limits) => within(model, "check", { body: limits }),
     steerCheck: (model, how) => within(model, `check/${how}`, { body: {} }),
     async watchCheck(model, told, signal) {
-      const response = await remind(model, () => respond(token, `${of(model)}/check/events`, { signal }));
+      const response = await remind(model, () => respond(`${of(model)}/check/events`, { signal }));
       for await (const event of eventsOf(response)) {
         if (event.name === "status") told(JSON.parse(event.data) as CheckStatus);
       }
@@ -81,38 +82,22 @@ export function httpServer(token: string | null): Server {
     counterexample: (id) => ask(`counterexamples/${encodeURIComponent(id)}`),
     file: (asked, format) => ask(`files?format=${format}`, { body: asked }),
     recordedFile: () => null,
-    readCounterexample: async (file) => readJson(await (await respond(token, "counterexamples", { file })).text()),
+    readCounterexample: async (file) => readJson(await (await respond("counterexamples", { file })).text()),
     compare: (model, asked) => within(model, "compare", { body: asked }),
     run: (asked, signal) => ask("runs", { body: asked, signal }),
     export: async (model, format, asked) =>
-      (await remind(model, () => respond(token, `${of(model)}/export?format=${format}`, { body: asked }))).text(),
+      (await remind(model, () => respond(`${of(model)}/export?format=${format}`, { body: asked }))).text(),
   };
   return server;
 }
 
-/** The token in the page's address, which is taken out of it and kept for as long as the tab lives. */
-export function takeToken(): string | null {
-  const hash = new URLSearchParams(location.hash.slice(1));
-  const given = hash.get("token");
-  try {
-    if (given !== null) {
-      sessionStorage.setItem("token", given);
-      hash.delete("token");
-      history.replaceState(null, "", `${location.pathname}${location.search}#${hash}`);
-    }
-    return given ?? sessionStorage.getItem("token");
-  } catch {
-    return given;
-  }
-}
-
 /** The text of a body goes as it is; any other body as JSON. */
 async function respond(
-  token: string | null,
   path: string,
   { body, file, signal }: { body?: unknown; file?: Blob; signal?: AbortSignal },
 ): Promise<Response> {
   const headers: Record<string, string> = {};
+  const token = currentToken();
   if (token !== null) headers["authorization"] = `Bearer ${token}`;
   if (body !== undefined) headers["content-type"] = "application/json";
   if (file !== undefined) headers["content-type"] = "application/octet-stream";

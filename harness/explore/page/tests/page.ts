@@ -31,11 +31,24 @@ function watch(context: BrowserContext, home: string, problems: string[]): void 
 }
 
 interface Fixtures {
-  /** A page of another browser profile, which has nothing of the first one. */
+  /** A page of another browser profile, which shares only the token with the first one. */
   stranger: Page;
 }
 
+export const token = process.env["EXPLORER_TOKEN"] ?? "";
+
 export const test = base.extend<Fixtures>({
+  // The browser has already opened the printed address.
+  storageState: async ({ baseURL }, use) => {
+    const origin = new URL(baseURL ?? "").origin;
+    await use({ cookies: [], origins: [{ origin, localStorage: [{ name: "token", value: token }] }] });
+  },
+  request: async ({ playwright, baseURL }, use) => {
+    const extraHTTPHeaders = { authorization: `Bearer ${token}` };
+    const request = await playwright.request.newContext({ baseURL: baseURL ?? "", extraHTTPHeaders });
+    await use(request);
+    await request.dispose();
+  },
   context: async ({ context, baseURL }, use) => {
     const problems: string[] = [];
     watch(context, new URL(baseURL ?? "").origin, problems);

@@ -12,33 +12,38 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Access rules: the allowed host names and, unless the server listens on loopback, a token.
+/// Access rules: the allowed host names and a token.
+///
+/// Loopback needs the token too, because every account of a machine can connect to it.
 #[derive(Clone, Debug)]
 pub struct Access {
     address: SocketAddr,
-    token: Option<String>,
+    token: String,
 }
 
 impl Access {
-    /// Returns the rules for a server on this address. Generates a token if other machines can reach it.
+    /// Returns the rules for a server on this address, with a new token.
     ///
     /// # Errors
     /// If the system has no random numbers for a token.
     pub fn to(address: SocketAddr) -> Result<Self, String> {
-        let token = (!address.ip().is_loopback()).then(token).transpose();
-        let token = token.map_err(|cause| format!("cannot generate a random token: {cause}"))?;
+        let token = token().map_err(|cause| format!("cannot generate a random token: {cause}"))?;
         Ok(Self { address, token })
     }
 
-    /// Returns the URL of the page. The token, if any, is in the fragment, which browsers do not send.
+    /// Returns the token, which each request to the API must send as `Authorization: Bearer`.
+    pub fn token(&self) -> &str {
+        &self.token
+    }
+
+    /// Returns the URL of the page. The token is in the fragment, which browsers do not send.
     pub fn url(&self) -> String {
         let host = match self.address.ip() {
             ip if ip.is_unspecified() => "localhost".to_owned(),
             IpAddr::V4(ip) => ip.to_string(),
             IpAddr::V6(ip) => format!("[{ip}]"),
         };
-        let fragment = self.token.as_ref().map_or_else(String::new, |token| format!("#token={token}"));
-        format!("http://{host}:{}/{fragment}", self.address.port())
+        format!("http://{host}:{}/#token={}", self.address.port(), self.token)
     }
 
     /// Returns whether a `Host` header names this server.
@@ -52,8 +57,8 @@ impl Access {
         }
         let name = authority.host().trim_start_matches('[').trim_end_matches(']');
         match name.parse::<IpAddr>() {
-            // A page that was reached by a name has no token of ours, unless it is ours.
-            _ if self.token.is_some() => true,
+            // Other machines may know this one by any name. A page of another site has no token.
+            _ if !self.address.ip().is_loopback() => true,
             // A name can be made to mean any address; an address means itself.
             Ok(ip) => ip.is_loopback(),
             Err(_) => name.eq_ignore_ascii_case("localhost"),
@@ -66,12 +71,11 @@ impl Access {
     }
 
     fn is_allowed(&self, headers: &HeaderMap) -> bool {
-        let Some(token) = &self.token else { return true };
         let given = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let given = given.and_then(|value| value.strip_prefix("Bearer ")).unwrap_or_default();
-        // As long for every token of that length.
-        given.len() == token.len()
-            && given.bytes().zip(token.bytes()).fold(0, |all, (one, other)| all | (one ^ other)) == 0
+        // The comparison takes equally long for every token of this length.
+        given.len() == self.token.len()
+            && given.bytes().zip(self.token.bytes()).fold(0, |all, (one, other)| all | (one ^ other)) == 0
     }
 }
 
@@ -149,19 +153,18 @@ mod tests {
     }
 
     #[test]
-    fn others_than_this_machine_need_the_token() {
-        let here = Access::to("127.0.0.1:1".parse().unwrap()).unwrap();
-        assert!(here.token.is_none() && here.is_allowed(&HeaderMap::new()));
-        let everywhere = Access::to("0.0.0.0:1".parse().unwrap()).unwrap();
-        assert!(!everywhere.is_allowed(&HeaderMap::new()));
-        let token = everywhere.token.clone().unwrap();
-        assert!(everywhere.url().ends_with(&format!("#token={token}")));
-        let mut headers = HeaderMap::new();
-        headers.insert(header::AUTHORIZATION, format!("Bearer {token}").parse().unwrap());
-        assert!(everywhere.is_allowed(&headers));
-        headers
-            .insert(header::AUTHORIZATION, format!("Bearer {}", token.replace(char::is_numeric, "x")).parse().unwrap());
-        assert!(!everywhere.is_allowed(&headers));
-        assert_ne!(super::token().unwrap(), super::token().unwrap());
+    fn every_address_needs_its_own_token() {
+        let bearer =
+            |token: &str| HeaderMap::from_iter([(header::AUTHORIZATION, format!("Bearer {token}").parse().unwrap())]);
+        for address in ["127.0.0.1:1", "[::1]:1", "0.0.0.0:1"] {
+            let [access, other] = [(); 2].map(|()| Access::to(address.parse().unwrap()).unwrap());
+            assert!(access.url().ends_with(&format!("#token={}", access.token())));
+            assert!(access.is_allowed(&bearer(access.token())));
+
+            assert!(!access.is_allowed(&HeaderMap::new()));
+            for wrong in ["", &access.token()[1..], other.token()] {
+                assert!(!access.is_allowed(&bearer(wrong)), "{address}: {wrong}");
+            }
+        }
     }
 }

@@ -111,16 +111,20 @@ mod tests {
         let server = bind_preferring(0).unwrap();
         let address = server.address();
         let is_visited = Arc::clone(&server.is_visited);
+        let access = Access::to(address).unwrap();
+        let bearer = format!("Authorization: Bearer {}\r\n", access.token());
 
         let test = async move {
             get(address, "/", "").await;
-            let refused = get(address, "/api/v1/start-page", "Origin: null\r\n").await;
+            let refused = get(address, "/api/v1/start-page", "").await;
+            assert!(refused.starts_with("HTTP/1.1 401"), "{refused}");
+            let refused = get(address, "/api/v1/start-page", &format!("{bearer}Origin: null\r\n")).await;
             assert!(refused.starts_with("HTTP/1.1 403"), "{refused}");
             assert!(!is_visited.load(Ordering::Relaxed));
 
-            get(address, "/api/v1/start-page", "").await;
+            get(address, "/api/v1/start-page", &bearer).await;
             assert!(timeout(Duration::from_millis(10), stays_unvisited(is_visited, Duration::ZERO)).await.is_err());
         };
-        server.run(explorer(), Access::to(address).unwrap(), test).unwrap();
+        server.run(explorer(), access, test).unwrap();
     }
 }

@@ -38,8 +38,8 @@ use utoipa::OpenApi;
     info(
         title = "proofmark explorer",
         description = "Explores the states of models. A state is named by its fingerprint. The server knows only \
-            states that it has visited: follow a path before you ask for its states. If the server is reachable from \
-            other machines, every request needs the token as `Authorization: Bearer`.",
+            states that it has visited: follow a path before you ask for its states. Every request needs the token \
+            of the printed address as `Authorization: Bearer`.",
         license(name = "MIT OR Apache-2.0")
     ),
     paths(

@@ -1,5 +1,6 @@
 //! Runs the explorer's server until Ctrl-C.
 
+use super::PAGES;
 use crate::cli::args::{Explore, Variant};
 use crate::cli::output::note;
 use crate::cli::session::Session;
@@ -10,8 +11,11 @@ use proofmark_explore::server::{Access, Server};
 use proofmark_explore::view::AskedCase;
 use proofmark_registry::Registry;
 use serde_json::json;
+use std::fs;
+use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::time::Duration;
+use tempfile::NamedTempFile;
 
 pub(super) fn run(
     session: &mut Session<'_>,
@@ -30,15 +34,14 @@ pub(super) fn run(
     let access = Access::to(server.address()).map_err(Failure::Internal)?;
     let url = access.url();
     if session.json() {
-        session.json_line(&json!({ "model": opened.model, "url": url }))?;
+        session.json_line(&json!({ "model": opened.model, "url": url, "token": access.token() }))?;
     } else {
         session.out.line(format_args!("{shown}: {url}"));
         session.out.line("Press Ctrl-C to stop.");
     }
-    if args.open
-        && let Err(cause) = open::that_detached(&url)
-    {
-        note(format_args!("no browser could be opened: {cause}"));
+    let redirect = args.open.then(|| open_browser(&url));
+    if let Some(Err(cause)) = &redirect {
+        note(format_args!("no browser could be opened, so open the address above yourself: {cause}"));
     }
     let stop = async {
         while !interrupt::requested() {
@@ -49,6 +52,21 @@ pub(super) fn run(
         .run(explorer, access, stop)
         .map_err(|cause| Failure::Internal(format!("the explorer's server failed: {cause}")))?;
     Ok(exit::OK)
+}
+
+/// Opens the URL through a page that only this user can read, and that is deleted when it is dropped. The URL itself
+/// would show its token to all accounts, in the browser's command line.
+///
+/// The page is not in the directory for temporary files, because a sandboxed browser has its own.
+fn open_browser(url: &str) -> io::Result<NamedTempFile> {
+    fs::create_dir_all(PAGES)?;
+    let mut page = tempfile::Builder::new().prefix("explorer-").suffix(".html").tempfile_in(PAGES)?;
+    write!(
+        page,
+        r#"<!doctype html><meta http-equiv="refresh" content="0; url={url}"><a href="{url}">Open the explorer</a>"#
+    )?;
+    open::that_detached(page.path())?;
+    Ok(page)
 }
 
 /// Returns whether the arguments say nothing about a model, and the program has several.

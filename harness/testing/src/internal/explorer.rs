@@ -125,7 +125,7 @@ pub fn explore(subject: Subject, arguments: &str) {
     let registry = Arc::new(registry_of(subject, name));
     let explorer = explorer_of(Arc::clone(&registry), name, commands(has_code, arguments), store.clone());
     let server = bind_to_loopback().unwrap_or_else(|cause| panic!("cannot listen on loopback: {cause}"));
-    let access = Access::to(server.address()).expect("loopback needs no token");
+    let access = Access::to(server.address()).unwrap_or_else(|cause| panic!("{cause}"));
     show(&invitation(name, &access.url(), &explorer, &registry, &store));
 
     run_if_visited(server, explorer, access, PATIENCE)
@@ -181,7 +181,7 @@ fn invitation(name: &str, url: &str, explorer: &ExplorerState, registry: &Regist
     let mut lines = vec![format!("{name}: {url}")];
     // The link to a failure opens only if the registry has its driver, and it needs no test.
     for row in saved.iter().filter(|row| load(registry, &store.path(&row.id)).is_ok()).take(MAX_LINKS) {
-        let link = format!("{url}#model={name}&counterexample={}", plain(&row.id));
+        let link = format!("{url}&model={name}&counterexample={}", plain(&row.id));
         lines.push(format!("  saved failure of `{}`: {link}", plain(&row.property)));
     }
     lines.push(format!("Open it within {} seconds, and press Ctrl-C to stop.", PATIENCE.as_secs()));
