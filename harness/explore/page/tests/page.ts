@@ -55,9 +55,9 @@ export const test = base.extend<Fixtures>({
     await use(context);
     expect(problems).toEqual([]);
   },
-  stranger: async ({ browser, baseURL }, use) => {
+  stranger: async ({ browser, baseURL, storageState }, use) => {
     const problems: string[] = [];
-    const context = await browser.newContext({ baseURL: baseURL ?? "" });
+    const context = await browser.newContext({ baseURL: baseURL ?? "", storageState: storageState ?? "" });
     watch(context, new URL(baseURL ?? "").origin, problems);
     await use(await context.newPage());
     await context.close();
