@@ -252,6 +252,14 @@ impl Connection {
         options.attempt_timeout = (self.timeout / 5).max(Duration::from_millis(500));
         Ok(options)
     }
+
+    /// Returns flags that give the same connection in any working directory.
+    #[cfg(unix)]
+    pub(crate) fn flags(&self) -> Vec<std::ffi::OsString> {
+        let endpoints = self.endpoints().map(|address| format!("--endpoints={address}"));
+        let timeout = format!("--timeout={}ms", self.timeout.as_millis().max(1));
+        endpoints.chain([timeout]).map(Into::into).chain(self.certificates.flags()).collect()
+    }
 }
 
 impl From<Range> for KeyRange {

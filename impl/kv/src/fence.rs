@@ -3,8 +3,11 @@
 //! This process, the command and a watchdog share the open file that has the fence's lock. The fence opens when all of
 //! them have closed it, so nothing here may unlock the file.
 
+mod holder;
 mod relay;
 pub(crate) mod watchdog;
+
+pub(crate) use holder::Holder;
 
 use crate::signals::{Signals, child_changes, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, cannot_run, usage};
@@ -27,11 +30,14 @@ use watchdog::Watchdog;
 #[derive(clap::Args)]
 #[command(after_long_help = crate::with_program_name(HELP))]
 pub(crate) struct Fence {
-    /// File that remembers the greatest sequencer; it is created if it does not exist
+    /// File that remembers the greatest sequencer; within `lock`, it is created if the lock is still held
     file: PathBuf,
     /// Sequencer of the holder, which `lock` puts into the environment
-    #[arg(long, env = "PROOFMARK_SEQUENCER", value_name = "N")]
+    #[arg(long, env = holder::SEQUENCER, value_name = "N")]
     sequencer: Option<u64>,
+    /// Create a missing file without asking the cluster, although that admits a former holder if the file was lost
+    #[arg(long)]
+    create: bool,
     /// Command and its arguments, after `--`
     #[arg(last = true, required = true)]
     command: Vec<OsString>,
@@ -41,7 +47,7 @@ impl Fence {
     /// Runs the command inside the fence, and ends as the command has.
     pub(crate) async fn run(self) -> Result<ExitCode> {
         // Signals are caught only afterwards, so they end the wait for the fence.
-        let _inside = self.enter()?;
+        let _inside = self.enter().await?;
         let status = self.run_command().await?;
         Ok(match status.signal() {
             Some(signal) => die_by(signal),
@@ -49,11 +55,25 @@ impl Fence {
         })
     }
 
-    fn enter(&self) -> Result<Inside> {
+    async fn enter(&self) -> Result<Inside> {
         let sequencer =
             self.sequencer.ok_or_else(|| usage("no sequencer; run this within `lock`, or give --sequencer"))?;
-        let inside = fence::Fence::new(&self.file).enter(sequencer).map_err(|error| match error {
+        let holder = Holder::with_sequencer(sequencer);
+        let mut fence = fence::Fence::new(&self.file);
+        if let Some(holder) = &holder {
+            fence = fence.for_lock(&holder.lock, holder.cluster.0);
+        }
+
+        let inside = match fence.enter(sequencer) {
+            Err(FenceError::Missing(_)) => {
+                self.check_creation(holder.as_ref()).await?;
+                fence.enter_or_create(sequencer)
+            }
+            result => result,
+        };
+        let inside = inside.map_err(|error| match error {
             FenceError::Stale(stale) => Failure(Exit::Stale, format!("{stale}; the command was not run")),
+            FenceError::OtherLock { .. } => Failure(Exit::Stale, error.to_string()),
             FenceError::Format(_) => usage(error.to_string()),
             _ => Failure(Exit::Io, error.to_string()),
         })?;
@@ -62,15 +82,35 @@ impl Fence {
         Ok(inside)
     }
 
+    /// Fails unless a missing file may be created. It may have been lost after it had admitted a later holder.
+    async fn check_creation(&self, holder: Option<&Holder>) -> Result {
+        if self.create {
+            return Ok(());
+        }
+        let missing = format!("{} is missing or empty", self.file.display());
+        let Some(holder) = holder else {
+            return Err(usage(format!("{missing}; check the path, or start a new fence by giving --create once")));
+        };
+        match holder.is_current().await {
+            Ok(true) => Ok(()),
+            Ok(false) => {
+                let stale = format!("sequencer {} is stale", holder.sequencer);
+                Err(Failure(Exit::Stale, format!("{missing}, and {stale}; the command was not run")))
+            }
+            Err(Failure(_, cause)) => Err(Failure(
+                Exit::NoCluster,
+                format!("{missing}, and the lock could not be confirmed: {cause}; try again, or give --create once"),
+            )),
+        }
+    }
+
     /// Starts the command, and passes signals on until it ends.
     async fn run_command(&self) -> Result<ExitStatus> {
         let (mut signals, mut changes) = (Signals::catch(passed_on())?, child_changes()?);
-        let watchdog = Watchdog::start();
+        let watchdog = Watchdog::start().map_err(|error| cannot_run("/bin/sh".as_ref(), &error))?;
         let mut command = self.spawn().map_err(|error| cannot_run(&self.command[0], &error))?;
         let id = command.id().cast_signed();
-        if let Some(watchdog) = &watchdog {
-            watchdog.watch(id);
-        }
+        watchdog.watch(id);
         let mut relay = Relay::new(id);
         loop {
             if let Some(status) = command.try_wait()? {
@@ -112,8 +152,9 @@ Example:
   {program} lock report -- {program} fence report.fence -- cp new.txt report.txt
 
 Exit codes, besides those of the command:
-    2  wrong arguments, or the file is not a fence
+    2  wrong arguments, or the file is not a fence, or is missing outside `lock`
+   69  the file is missing, and the cluster could not confirm the lock
    74  the file could not be read or written
-   77  the sequencer is stale
+   77  the sequencer is stale, or the fence belongs to another lock or cluster
   126  the command could not be started
   127  the command was not found";

@@ -35,6 +35,18 @@ impl Certificates {
             _ => Err(usage("TLS needs all of --cacert, --cert and --key")),
         }
     }
+
+    /// Returns flags that name the same files in any working directory.
+    #[cfg(unix)]
+    pub(crate) fn flags(&self) -> Vec<std::ffi::OsString> {
+        let mut flags = Vec::new();
+        for (flag, path) in [("--cacert", &self.cacert), ("--cert", &self.cert), ("--key", &self.private_key)] {
+            if let Some(path) = path {
+                flags.extend([flag.into(), std::path::absolute(path).unwrap_or_else(|_| path.clone()).into()]);
+            }
+        }
+        flags
+    }
 }
 
 /// Reads a text file in any supported encoding. The error has no `error: `, which the program adds when it prints one.

@@ -90,18 +90,17 @@ pub fn main() -> ExitCode {
 }
 
 fn run() -> Result<ExitCode> {
-    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build();
-    // `fence` and `lock` each start a second process of this program.
+    // `fence` and `lock` start further processes of this program.
     #[cfg(unix)]
     fence::watchdog::exec_if_watchdog()?;
     #[cfg(target_os = "linux")]
-    if let Some(keeper) = lock::keeper::Arguments::of_this_process() {
-        runtime()?.block_on(keeper.run())?;
+    if let Some(result) = lock::reaper::run_if_helper() {
+        result?;
         return Ok(ExitCode::SUCCESS);
     }
 
     let cli = parse()?;
-    let runtime = runtime()?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let result = match cli {
         Cli::Serve(serve) => runtime.block_on(serve.run()).map(|()| ExitCode::SUCCESS),
         Cli::Kv(kv) => runtime.block_on(client::run(kv)).map(|()| ExitCode::SUCCESS),

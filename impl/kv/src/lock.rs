@@ -1,15 +1,24 @@
 //! `lock`: runs a command while it holds a lock, or shows the state of one.
 
+mod confinement;
+#[cfg(target_os = "linux")]
+mod descendants;
+mod group;
 mod job;
 #[cfg(target_os = "linux")]
-pub(crate) mod keeper;
-mod processes;
+mod keeper;
+#[cfg(target_os = "linux")]
+mod pipe;
+#[cfg(target_os = "linux")]
+pub(crate) mod reaper;
 mod status;
 
 use crate::args::{Connection, bytes};
+use crate::fence::Holder;
 use crate::output::escape;
 use crate::signals::{SIGNALLED, Signals, die_by, exit_code, shell};
 use crate::{Exit, Failure, Result, note};
+use confinement::Confinement;
 use job::{End, Job};
 use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTIN, SIGTTOU};
 use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status};
@@ -24,8 +33,8 @@ use std::time::Duration;
 /// Run a command while holding a distributed lock
 ///
 /// The command's processes are paused when the lease may have expired, continued if it is renewed, and killed if the
-/// lock is lost. Those that are left when the command ends are killed before the lock is released. On Linux, they are
-/// all its descendants except daemons that have called `setsid`. Elsewhere, they are its process group.
+/// lock is lost or this process dies. Those that are left when the command ends are killed before the lock is released.
+/// They are all its descendants, including daemons.
 #[derive(clap::Args)]
 #[command(override_usage = crate::with_program_name(USAGE), after_long_help = crate::with_program_name(HELP))]
 #[command(group = clap::ArgGroup::new("task").required(true))]
@@ -60,6 +69,8 @@ pub(crate) struct Lock {
     #[arg(long, group = "task")]
     watch: bool,
     #[command(flatten)]
+    confinement: Confinement,
+    #[command(flatten)]
     connection: Connection,
 }
 
@@ -73,6 +84,8 @@ impl Lock {
         request.mode = if self.shared { Mode::Shared } else { Mode::Exclusive };
         let data = self.data.as_deref().unwrap_or_default();
         request.request(&self.name).validate().and(check_data(data)).map_err(Error::Invalid)?;
+        self.confinement.apply(&self.command[0])?;
+
         let mut options = Options::default();
         (options.lease, options.grace, options.network) = (self.lease, self.grace, self.connection.options()?);
         let client = Client::connect(self.connection.endpoints(), options).await?;
@@ -97,18 +110,12 @@ impl Lock {
             guard = self.acquire(client, request) => guard?,
             signal = signals.next() => return Ok(End::Signal(signal)),
         };
-        let sequencer = guard.sequencer().to_string();
-        let environment = [("PROOFMARK_LOCK", self.name.as_str()), ("PROOFMARK_SEQUENCER", &sequencer)];
-        let mut job = Job::start(&self.command, environment)?;
-        let result = supervise(&mut job, &guard, signals).await;
+        let holder = Holder { lock: self.name.clone(), cluster: client.cluster_id(), sequencer: guard.sequencer() };
+        let mut job = Job::start(&self.command, &holder.environment(&self.connection), self.grace)?;
+        job.extend(&guard);
+        let result = supervise(&mut job, &guard, signals, LONGEST_EXTENSION_DELAY.min(self.lease / 16)).await;
         // Dropping the guard releases the lock.
-        job.processes().kill().await;
-        if result.is_ok()
-            && let Err(cause) = job.processes().check_permission()
-        {
-            note(&format!("warning: the command has left processes that run on without the lock: {cause}"));
-        }
-        result
+        end_processes(&mut job, &guard, signals).await.and(result)
     }
 
     async fn acquire(&self, client: &Client, request: LockOptions) -> Result<Guard> {
@@ -127,21 +134,21 @@ impl Lock {
     }
 }
 
-/// Lets a command run only while its lock is held, and says so where the system does not permit that. The
-/// caller must then kill its processes.
-async fn supervise(job: &mut Job, guard: &Guard, signals: &mut Signals) -> Result<End> {
-    let processes = job.processes();
-    let lost = |text: &str| Err(Failure(Exit::Lost, text.to_owned()));
-    let mut paused = None;
+/// Lets a command run only while its lock is held, and says so where the system does not permit that. The job learns of
+/// renewals once in each `period`. The caller must then end its processes.
+async fn supervise(job: &mut Job, guard: &Guard, signals: &mut Signals, period: Duration) -> Result<End> {
+    let mut extensions = tokio::time::interval(period);
+    extensions.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut is_paused = false;
     loop {
-        let is_paused = paused.is_some();
         // The lock comes first: a command that has ended while this process was paused may have run without it.
         tokio::select! {
             biased;
             status = guard.endangered(), if !is_paused => {
-                paused = Some(processes.pause());
+                job.pause();
+                is_paused = true;
                 if status == Status::Jeopardy {
-                    note(&match processes.check_permission() {
+                    note(&match job.check_permission() {
                         Ok(()) => "the lease may have expired; the command is paused".to_owned(),
                         Err(cause) => format!("warning: the lease may have expired; the command still runs: {cause}"),
                     });
@@ -149,23 +156,18 @@ async fn supervise(job: &mut Job, guard: &Guard, signals: &mut Signals) -> Resul
             }
             recovered = guard.recovered(), if is_paused => {
                 if recovered.is_err() {
-                    let has_ended = job.has_ended();
-                    return match processes.check_permission() {
-                        Ok(()) => lost(if has_ended { LOST_AFTER_EXIT } else { LOST }),
-                        Err(cause) => lost(&format!("the lock is lost; the command still runs: {cause}")),
-                    };
+                    return Err(lost(if job.has_ended() { LOST_AFTER_EXIT } else { LOST }));
                 }
+                job.resume(guard);
+                is_paused = false;
                 note("the lease is renewed; the command continues");
-                if let Some(paused) = paused.take() {
-                    paused.resume();
-                }
             }
-            end = job.wait(), if !is_paused => return Ok(end?),
+            _ = extensions.tick() => job.extend(guard),
+            end = job.wait(is_paused) => return end,
             signal = signals.next() => {
-                match processes.check_permission() {
-                    Ok(()) if is_paused => return lost("interrupted without a lease; the command was killed"),
+                match job.check_permission() {
+                    Ok(()) if is_paused => return Err(lost("interrupted without a lease; the command was killed")),
                     Ok(()) => {}
-                    // Giving up would release the lock under a command that runs.
                     Err(cause) => note(&format!("warning: the signal cannot reach the whole command: {cause}")),
                 }
                 if !is_paused {
@@ -174,6 +176,34 @@ async fn supervise(job: &mut Job, guard: &Guard, signals: &mut Signals) -> Resul
             }
         }
     }
+}
+
+/// Kills the processes of a job, and waits until all have ended, whatever signals arrive. It gives up only if one
+/// cannot be killed and the lock is lost anyway.
+async fn end_processes(job: &mut Job, guard: &Guard, signals: &mut Signals) -> Result {
+    let mut has_survivors = false;
+    let mut has_explained = false;
+    loop {
+        tokio::select! {
+            biased;
+            () = job.kill() => break,
+            () = tokio::time::sleep(SLOW_KILL) => {}
+            _ = signals.next() => has_explained = false,
+        }
+        let Err(cause) = job.check_permission() else { continue };
+        has_survivors = true;
+        if guard.status() == Status::Lost {
+            return Err(lost(&format!("the lock is lost; the command still runs: {cause}")));
+        }
+        if !std::mem::replace(&mut has_explained, true) {
+            note(&format!("keeping the lock until the command's last process ends: {cause}"));
+        }
+    }
+    if has_survivors && guard.status() != Status::Held { Err(lost(LOST_AFTER_EXIT)) } else { Ok(()) }
+}
+
+fn lost(text: &str) -> Failure {
+    Failure(Exit::Lost, text.to_owned())
 }
 
 /// Ends as the command has. A shell continues its script after Ctrl-C unless both it and its child have got `SIGINT`.
@@ -202,6 +232,11 @@ impl From<Error> for Failure {
     }
 }
 
+/// The longest time until a job learns of a renewal.
+const LONGEST_EXTENSION_DELAY: Duration = Duration::from_millis(100);
+/// The time after which a kill that has not finished is examined.
+const SLOW_KILL: Duration = Duration::from_millis(200);
+
 const LOST: &str = "the lock is lost; the command was killed";
 const LOST_AFTER_EXIT: &str = "the lock is lost; the command has ended, but may have run without it";
 
@@ -209,15 +244,19 @@ const USAGE: &str = "{program} lock [OPTIONS] <NAME> -- <COMMAND>...\n       {pr
 
 const HELP: &str = "\
 The command gets PROOFMARK_LOCK and PROOFMARK_SEQUENCER in its environment.
-If this process is paused, the command can outlast the lock; `fence` protects from that.
-Processes of another user, as under `sudo`, cannot be paused or killed; run `lock` as that user.
+If the whole machine is frozen, the command can outlast the lock; `fence` protects from that.
+
+`sudo` and other setuid programs fail within the command, since `lock` could not stop them.
+`sudo` then says that the \"no new privileges\" flag is set. Run `lock` itself under `sudo` instead.
 
 Example:
   {program} lock backup --wait 1m -- ./backup.sh
+  sudo {program} lock upgrade -- apt-get upgrade
 
 Exit codes, besides those of the command:
-    2  wrong arguments
+    2  wrong arguments, or the command could escape; it was not run
    69  the cluster is unavailable or has refused; the command was not run
+   74  a helper process of `lock` was killed, and so was the command
    75  the lock was not granted in time; the command was not run
    76  the lock was lost; the command may or may not have done its work
   126  the command could not be started

@@ -66,14 +66,25 @@ pub(crate) fn shell(script: &str) -> Command {
     shell
 }
 
+/// Prepares a shell that waits in `read`. These variables would give that a timeout, or change how it splits words.
+pub(crate) fn waiting_shell(script: &str) -> Command {
+    let mut shell = shell(script);
+    shell.env_remove("TMOUT").env_remove("IFS");
+    shell
+}
+
 /// Returns a bit for each signal that this process ignores. Only Linux tells that without unsafe code.
 #[cfg(target_os = "linux")]
 fn ignored() -> u128 {
-    use procfs::{FromBufRead, process::Status};
+    own_status().map_or(0, |status| status.sigign.into())
+}
 
+/// Returns the status of this process, if `/proc` is mounted.
+#[cfg(target_os = "linux")]
+pub(crate) fn own_status() -> Option<procfs::process::Status> {
     // `procfs` accepts only UTF-8, and the kernel may cut the program's name in the middle of a character.
-    let bytes = std::fs::read("/proc/self/status").unwrap_or_default();
-    Status::from_buf_read(String::from_utf8_lossy(&bytes).as_bytes()).map_or(0, |status| status.sigign.into())
+    let bytes = std::fs::read("/proc/self/status").ok()?;
+    procfs::FromBufRead::from_buf_read(String::from_utf8_lossy(&bytes).as_bytes()).ok()
 }
 
 #[cfg(not(target_os = "linux"))]

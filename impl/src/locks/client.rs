@@ -24,8 +24,10 @@ pub use super::service::{Holders, Mode, Status, View};
 pub use guard::Guard;
 
 use super::service::{Acquire, Bug, HANDLES, Request, Response, Session};
+use crate::drive::{ClusterId, host};
 use crate::{Planted, kv};
 use keeper::Keeper;
+use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
@@ -114,7 +116,7 @@ impl Client {
         // A leader that does not answer must not use up the lease.
         network.attempt_timeout = network.attempt_timeout.min((lease / 8).max(Duration::from_millis(250)));
         let (cluster, sent) = (kv::Client::new(endpoints, network), clock::now());
-        let open = Request::Open { nonce: fastrand::u64(..), lease_ms: millis(lease) };
+        let open = Request::Open { nonce: nonce(), lease_ms: millis(lease) };
         let id = match call(&cluster, open).await? {
             Response::Opened(id) => id,
             other => return Err(failure(&other)),
@@ -159,6 +161,12 @@ impl Client {
     /// Returns the state of the session's lease.
     pub fn status(&self) -> Status {
         self.keeper.status()
+    }
+
+    /// Returns the cluster that has the session.
+    #[expect(clippy::missing_panics_doc, reason = "a node has opened the session")]
+    pub fn cluster_id(&self) -> ClusterId {
+        self.keeper.cluster.cluster_id().expect("a node has answered")
     }
 
     /// Returns a watcher of a lock.
@@ -246,6 +254,12 @@ fn failure(response: &Response) -> Error {
         Response::Full => Error::Full,
         _ => kv::wrong_response().into(),
     }
+}
+
+/// Returns a number that other clients cannot guess, since it is all that keeps them from using a session.
+fn nonce() -> u64 {
+    // A simulation must be repeatable.
+    if host::simulated().is_some() { fastrand::u64(..) } else { RandomState::new().hash_one(()) }
 }
 
 /// Rounds up, so that the service never counts less than the client.

@@ -4,7 +4,10 @@
 //! itself must reject a sequencer that is less than one that it has seen, and do so atomically with the write.
 //!
 //! The file of a [`Fence`] has 48 bytes: `proofmark-fence-1`, a space, the sequencer in 20 digits, a space, the CRC-32
-//! of its 8 little-endian bytes in 8 hex digits, and a line feed. An empty file is a new fence.
+//! of its 8 little-endian bytes in 8 hex digits, and a line feed. An empty file counts as missing.
+//!
+//! A fence that [knows its lock](Fence::for_lock) has a second file, whose name ends in `.owner`. It contains
+//! `proofmark-fence-owner-1`, a space, the cluster's ID in 8 hex digits, a space, the lock's name, and a line feed.
 //!
 //! ```
 //! use proofmark_impl::locks::fence::{Fence, FenceError};
@@ -12,6 +15,9 @@
 //! # let directory = tempfile::tempdir()?;
 //! # let (fence_file, data_file) = (directory.path().join("report.fence"), directory.path().join("report"));
 //! let fence = Fence::new(fence_file);
+//! // Only the first holder creates the file.
+//! drop(fence.enter_or_create(7)?);
+//!
 //! let write = |sequencer, text| -> Result<(), Box<dyn std::error::Error>> {
 //!     let _inside = fence.enter(sequencer)?;
 //!     Ok(std::fs::write(&data_file, text)?)
@@ -22,9 +28,12 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-use super::service::Bug;
+mod owner;
+
+use super::service::{Bug, RESTORE_SKIP};
 use crate::Planted;
-use std::fs::File;
+use owner::Owner;
+use std::fs::{File, Metadata};
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
@@ -33,6 +42,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug)]
 pub struct Fence {
     path: PathBuf,
+    owner: Option<Owner>,
 }
 
 /// Permission to use the resource. Until it is dropped, all other callers of [`Fence::enter`] wait.
@@ -67,45 +77,108 @@ pub enum FenceError {
     /// The file is not a fence, or is damaged. It was not changed.
     #[error("{0} is not the file of a fence, or is damaged; for a new fence, name a new file")]
     Format(PathBuf),
+    /// The file is missing or empty. It may have been lost, so the fence cannot tell whether a sequencer is stale.
+    #[error("{0} is missing or empty; check the path, or let the current holder call `enter_or_create`")]
+    Missing(PathBuf),
+    /// The fence is used with another lock or cluster. It was not changed.
+    #[error(
+        "{path} is the fence of lock {lock:?} of cluster {cluster:08x}; \
+         use that lock and cluster, or stop its holders and delete the file"
+    )]
+    OtherLock {
+        /// The file of the fence.
+        path: PathBuf,
+        /// The name of its lock.
+        lock: String,
+        /// The ID of that lock's cluster.
+        cluster: u32,
+    },
     /// The file cannot be read or written.
     #[error("{0}: {1}")]
     Io(PathBuf, #[source] io::Error),
 }
 
 impl Fence {
-    /// Returns the fence in a file, which the first caller creates.
+    /// Returns the fence in a file.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into() }
+        Self { path: path.into(), owner: None }
+    }
+
+    /// Returns the same fence for the holders of a lock in the cluster with this ID. The first one that enters records
+    /// both, and from then on other locks and clusters are refused. A restored cluster takes over with a greater
+    /// sequencer.
+    #[must_use]
+    pub fn for_lock(self, name: &str, cluster: u32) -> Self {
+        Self { owner: Some(Owner { lock: name.to_owned(), cluster }), ..self }
     }
 
     /// Waits until nobody is inside, and admits a sequencer unless it is stale. It is durable before this returns.
     ///
     /// # Errors
-    /// If the sequencer is stale, or the file is damaged or cannot be used.
+    /// If the sequencer is stale or from another lock, or the file is missing, is damaged or cannot be used.
     pub fn enter(&self, sequencer: u64) -> Result<Inside, FenceError> {
+        self.admit(sequencer, false)
+    }
+
+    /// Enters like [`Self::enter`], but takes a missing or empty file for a new fence. That admits any sequencer, so
+    /// call this only for a new resource, or right after you have checked that the lock is held.
+    ///
+    /// # Errors
+    /// If the sequencer is stale or from another lock, or the file is damaged or cannot be used.
+    pub fn enter_or_create(&self, sequencer: u64) -> Result<Inside, FenceError> {
+        self.admit(sequencer, true)
+    }
+
+    fn admit(&self, sequencer: u64, may_create: bool) -> Result<Inside, FenceError> {
         let failed = |error| FenceError::Io(self.path.clone(), error);
-        let (mut file, text) = self.lock().map_err(failed)?;
+        let missing = || FenceError::Missing(self.path.clone());
+        let (mut file, text) = match self.lock(may_create) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound && !may_create => return Err(missing()),
+            result => result.map_err(failed)?,
+        };
         let greatest = parse(&text).filter(|_| file.metadata().is_ok_and(|metadata| metadata.is_file()));
-        Mark::new(greatest.ok_or_else(|| FenceError::Format(self.path.clone()))?).admit(sequencer)?;
-        // An earlier caller may have been killed between its write and its sync, so each caller syncs.
-        if text.is_empty() {
+        let greatest = greatest.ok_or_else(|| FenceError::Format(self.path.clone()))?;
+        let is_new = text.is_empty();
+        if is_new && !may_create {
+            return Err(missing());
+        }
+
+        // The owner of an earlier fence in this place does not count.
+        let recorded = if is_new || self.owner.is_none() { None } else { Owner::read(&self.path)? };
+        if let (Some(owner), Some(recorded)) = (&self.owner, &recorded)
+            && !owner.may_follow(recorded, sequencer > greatest && sequencer > RESTORE_SKIP)
+        {
+            let Owner { lock, cluster } = recorded.clone();
+            return Err(FenceError::OtherLock { path: self.path.clone(), lock, cluster });
+        }
+        Mark::new(greatest).admit(sequencer)?;
+
+        if is_new || self.owner != recorded {
+            Owner::record(self.owner.as_ref(), &self.path)?;
             sync_directory(&self.path).map_err(failed)?;
         }
-        if greatest != Some(sequencer) || text.is_empty() {
+        if is_new || greatest != sequencer {
             file.rewind().and_then(|()| file.write_all(line(sequencer).as_bytes())).map_err(failed)?;
         }
+        // An earlier caller may have been killed between its write and its sync, so each caller syncs.
         file.sync_data().map_err(failed)?;
         Ok(Inside(file))
     }
 
     /// Returns the locked file and its first bytes.
-    fn lock(&self) -> io::Result<(File, Vec<u8>)> {
-        let file = File::options().read(true).write(true).create(true).truncate(false).open(&self.path)?;
-        file.lock()?;
-        let mut text = Vec::new();
-        // A pipe or a terminal would block.
-        (&file).take(file.metadata()?.len().min(64)).read_to_end(&mut text)?;
-        Ok((file, text))
+    fn lock(&self, may_create: bool) -> io::Result<(File, Vec<u8>)> {
+        loop {
+            let file = File::options().read(true).write(true).create(may_create).truncate(false).open(&self.path)?;
+            file.lock()?;
+            let metadata = file.metadata()?;
+            // During the wait, the file may have been deleted, and later holders may have passed its replacement.
+            if is_at(&self.path, &metadata) {
+                let mut text = Vec::new();
+                // A pipe or a terminal would block.
+                (&file).take(metadata.len().min(64)).read_to_end(&mut text)?;
+                return Ok((file, text));
+            }
+        }
     }
 }
 
@@ -159,6 +232,20 @@ fn parse(text: &[u8]) -> Option<u64> {
     }
     let sequencer = str::from_utf8(text).ok()?.strip_prefix(MAGIC)?.get(..20)?.parse().ok()?;
     (line(sequencer).as_bytes() == text).then_some(sequencer)
+}
+
+/// Returns whether a path leads to the open file with this metadata.
+#[cfg(unix)]
+fn is_at(path: &Path, open: &Metadata) -> bool {
+    use std::os::unix::fs::MetadataExt;
+
+    path.metadata().is_ok_and(|named| (named.dev(), named.ino()) == (open.dev(), open.ino()))
+}
+
+/// Other systems tell only whether the path still leads to a file.
+#[cfg(not(unix))]
+fn is_at(path: &Path, _open: &Metadata) -> bool {
+    path.exists()
 }
 
 /// Makes the name of a new file durable. Windows can neither do that nor needs it.

@@ -25,4 +25,6 @@ pub use countdowns::Subject;
 pub use lock::Party;
 pub use master::Master;
 pub use session::{Phase, Session, Status};
+#[cfg(feature = "fence")]
+pub(super) use state::RESTORE_SKIP;
 pub use state::{Command, Locks, Saved};

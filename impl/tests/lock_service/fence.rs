@@ -2,17 +2,19 @@
 
 use proofmark_impl::locks::fence::{Fence, FenceError, Stale};
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 /// The format of version 1. Never change it to make a test pass.
 const FROZEN: &str = "proofmark-fence-1 00000000000000000007 6fe7d670\n";
+const FROZEN_OWNER: &str = include_str!("../../../tests/data/store/fence/report.fence.owner");
 
 #[test]
 fn the_greatest_sequencer_is_stored_and_admitted_again() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("fence");
     for sequencer in [0, 3, 7, 7] {
-        drop(Fence::new(&path).enter(sequencer).unwrap());
+        drop(Fence::new(&path).enter_or_create(sequencer).unwrap());
     }
     assert!(matches!(Fence::new(&path).enter(6), Err(FenceError::Stale(Stale { sequencer: 6, greatest: 7 }))));
     assert_eq!(fs::read_to_string(&path).unwrap(), FROZEN);
@@ -37,12 +39,85 @@ fn a_damaged_file_admits_nobody_and_stays_as_it_is() {
     }
 }
 
+/// Returns the files of a directory with their contents.
+fn contents(directory: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let mut files: Vec<_> = paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect();
+    files.sort();
+    files
+}
+
+#[test]
+fn a_lost_or_emptied_file_admits_nobody_until_a_holder_creates_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fence");
+    let fence = Fence::new(&path).for_lock("report", 1);
+    for is_empty in [false, true] {
+        drop(fence.enter_or_create(8).unwrap());
+        if is_empty { fs::write(&path, "") } else { fs::remove_file(&path) }.unwrap();
+        let before = contents(directory.path());
+        assert!(matches!(fence.enter(7), Err(FenceError::Missing(_))));
+        assert_eq!(contents(directory.path()), before);
+
+        drop(fence.enter_or_create(8).unwrap());
+        assert!(matches!(fence.enter_or_create(7), Err(FenceError::Stale(_))));
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_caller_that_has_waited_for_a_deleted_file_meets_its_replacement() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().canonicalize().unwrap().join("fence");
+    let fence = Fence::new(&path);
+    let inside = fence.enter_or_create(7).unwrap();
+    let is_fence = |descriptor: &fs::DirEntry| fs::read_link(descriptor.path()).is_ok_and(|target| target == path);
+    std::thread::scope(|scope| {
+        let waiter = scope.spawn(|| fence.enter(7));
+        while fs::read_dir("/proc/self/fd").unwrap().flatten().filter(is_fence).count() < 2 {
+            std::thread::yield_now();
+        }
+        fs::remove_file(&path).unwrap();
+        drop(fence.enter_or_create(8).unwrap());
+        drop(inside);
+        assert!(matches!(waiter.join().unwrap(), Err(FenceError::Stale(_))));
+    });
+}
+
+#[test]
+fn a_fence_belongs_to_the_first_lock_and_cluster_and_to_their_restores() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fence");
+    let enter = |lock, cluster, sequencer| Fence::new(&path).for_lock(lock, cluster).enter(sequencer).map(drop);
+    let is_other = |result| matches!(result, Err(FenceError::OtherLock { .. }));
+    fs::write(&path, FROZEN).unwrap();
+    assert!(matches!(enter("other", 2, 6), Err(FenceError::Stale(_))));
+    enter("a report", 0xab, 7).unwrap();
+    let before = contents(directory.path());
+    assert_eq!([&before[0].1[..], &before[1].1[..]], [FROZEN.as_bytes(), FROZEN_OWNER.as_bytes()]);
+
+    let restored = 1_800_000_000_000_000;
+    for (lock, cluster, sequencer) in [("b", 0xab, 8), ("a report", 2, 7), ("a report", 2, 8), ("b", 2, restored)] {
+        assert!(is_other(enter(lock, cluster, sequencer)), "{lock} {cluster} {sequencer}");
+    }
+    drop(Fence::new(&path).enter(7).unwrap());
+    assert_eq!(contents(directory.path()), before);
+
+    enter("a report", 2, restored).unwrap();
+    assert!(is_other(enter("a report", 0xab, 8)) && is_other(enter("a report", 3, restored)));
+
+    // A new fence in the same place has no owner.
+    fs::remove_file(&path).unwrap();
+    drop(Fence::new(&path).enter_or_create(1).unwrap());
+    enter("b", 4, 1).unwrap();
+}
+
 #[test]
 fn concurrent_holders_are_inside_one_at_a_time_and_in_order() {
     let directory = tempfile::tempdir().unwrap();
     let (fence, admitted) = (Fence::new(directory.path().join("fence")), Mutex::new(Vec::new()));
     let write = |sequencer| {
-        let Ok(_inside) = fence.enter(sequencer) else { return };
+        let Ok(_inside) = fence.enter_or_create(sequencer) else { return };
         let mut admitted = admitted.try_lock().expect("nobody else is inside");
         std::thread::yield_now();
         admitted.push(sequencer);

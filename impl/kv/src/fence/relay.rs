@@ -4,7 +4,7 @@
 //! cleanup. A signal does not say whether it was sent to a group. So an idle shell in the group serves as a witness: it
 //! dies of the signals that the group gets.
 
-use crate::signals::{self, SIGNALLED, shell};
+use crate::signals::{self, SIGNALLED, waiting_shell};
 use nix::sys::signal::Signal;
 use nix::unistd::{Pid, getpgid, getpgrp};
 use std::collections::BTreeSet;
@@ -42,7 +42,7 @@ impl Drop for Relay {
 }
 
 fn start_witness() -> Option<Child> {
-    shell(WITNESS).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()
+    waiting_shell(WITNESS).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()
 }
 
 /// Ends a witness by closing its input, and returns the signal that has reached it before.

@@ -1,26 +1,31 @@
 //! A shell that keeps the fence closed if `fence` is killed and its command has closed the inherited descriptor.
 //!
-//! The watchdog has a session of its own, since a command under `sudo` survives when `lock` kills all that is left in
-//! the session of `fence`. Only unsafe code could call `setsid` between `fork` and `exec`, so it begins as a process of
-//! this program. It needs Linux's `/proc`, and does not exist elsewhere.
+//! The watchdog has a session of its own, since a command under `sudo` survives a kill of the group or the session of
+//! `fence`. Only unsafe code could call `setsid` between `fork` and `exec`, so it begins as a process of this program.
+//! Without Linux's `/proc`, it has only a group of its own.
 
-use crate::signals::{THIS_PROGRAM, shell};
+use crate::signals::{THIS_PROGRAM, waiting_shell};
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 pub(super) struct Watchdog(Child);
 
 impl Watchdog {
-    /// Starts a watchdog, which inherits the fence's lock. Returns `None` if the system has no `/proc`.
-    pub(super) fn start() -> Option<Self> {
+    /// Starts a watchdog, which inherits the fence's lock.
+    pub(super) fn start() -> io::Result<Self> {
+        if !Path::new(THIS_PROGRAM).exists() {
+            let mut shell = waiting_shell(&format!("{WAIT_FOR_FENCE}; {WAIT_WITHOUT_PROC}"));
+            shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+            return shell.process_group(0).spawn().map(Self);
+        }
         let mut program = Command::new(THIS_PROGRAM);
-        program.arg0(ARGUMENTS[0]).args(&ARGUMENTS[1..]);
-        let mut watchdog =
-            Self(program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?);
+        program.arg0(NAME).args(&ARGUMENTS[1..]);
+        let mut watchdog = Self(program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
         // Its output closes when it has left the session.
-        io::copy(&mut watchdog.0.stdout.take()?, &mut io::sink()).ok()?;
-        Some(watchdog)
+        io::copy(&mut watchdog.0.stdout.take().expect("it has a pipe"), &mut io::sink())?;
+        Ok(watchdog)
     }
 
     /// Names the process that the watchdog waits for.
@@ -42,10 +47,16 @@ pub(crate) fn exec_if_watchdog() -> io::Result<()> {
         return Ok(());
     }
     nix::unistd::setsid()?;
-    Err(shell(SCRIPT).stdout(Stdio::null()).exec())
+    Err(waiting_shell(&format!("{WAIT_FOR_FENCE}; {WAIT_WITH_PROC}")).arg(NAME).stdout(Stdio::null()).exec())
 }
 
-const ARGUMENTS: [&str; 3] = ["fence-watchdog", "fence", "--watchdog"];
-/// The second `read` returns when `fence` is gone. The state `Z` marks a process that has ended.
-const SCRIPT: &str = r#"trap '' HUP INT TERM; read -r command || exit; read -r end
-while read -r stat < "/proc/$command/stat"; do case ${stat##*) } in Z*) exit; esac; sleep 0.1; done"#;
+/// The last argument of the shell, by which `lock` recognises it.
+pub(crate) const NAME: &str = "fence-watchdog";
+const ARGUMENTS: [&str; 3] = [NAME, "fence", "--watchdog"];
+/// The second `read` returns when `fence` is gone.
+const WAIT_FOR_FENCE: &str = "trap '' HUP INT TERM; read -r command || exit; read -r end";
+/// The state `Z` marks a process that has ended.
+const WAIT_WITH_PROC: &str =
+    r#"while read -r stat < "/proc/$command/stat"; do case ${stat##*) } in Z*) exit; esac; sleep 0.1; done"#;
+/// `kill` fails for a process of another user, and Linux's `ps` fails without `/proc`.
+const WAIT_WITHOUT_PROC: &str = r#"while kill -0 "$command" || ps -p "$command"; do sleep 0.1; done"#;

@@ -1,7 +1,8 @@
-//! The processes and signals of the command `fence`.
+//! The files, processes and signals of the command `fence`.
 
-use crate::cluster::wait_until;
-use crate::process::{Process, Shell, send};
+use crate::cluster::{Cluster, assert_has, wait_until};
+use crate::process::{PROGRAM, Process, Shell, send};
+use proofmark_impl::kv::Protocol;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::fs::{self, File, TryLockError};
 use std::os::unix::fs::PermissionsExt;
@@ -12,7 +13,7 @@ use tokio::process::Command;
 /// Starts a script inside the fence, and waits until it prints `inside`. `fence` leads a process group.
 async fn enter(shell: &Shell, script: &str) -> Process {
     let mut fence = Shell::with_default_signals();
-    fence.args(["fence", "f", "--sequencer", "1", "--", "bash", "-c", script]).process_group(0);
+    fence.args(["fence", "f", "--create", "--sequencer", "1", "--", "bash", "-c", script]).process_group(0);
     let process = shell.start_with(fence, "");
     process.prints("inside").await;
     process
@@ -48,13 +49,38 @@ async fn the_fence_stays_closed_whatever_the_command_does_with_its_descriptors()
 
 #[tokio::test]
 async fn the_fence_stays_closed_when_the_parent_is_killed() {
-    for prelude in [Some(":"), cfg!(target_os = "linux").then_some(CLOSE)].into_iter().flatten() {
+    for prelude in [":", CLOSE] {
         let shell = Shell::new(&[]);
         let mut first = enter(&shell, &format!("{TRAP}; {prelude}; {WRITE}")).await;
         wait_for_setup(&first).await;
         assert_eq!(first.stop(Signal::KILL).await, None);
         assert_next_holder_waits(&shell).await;
     }
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn the_fence_stays_closed_when_the_parent_is_killed_without_proc() {
+    if !proofmark_test_support::allows_namespaces() {
+        return proofmark_test_support::skip("hiding /proc needs user namespaces");
+    }
+    let (shell, mut fence) = (Shell::new(&[]), crate::lock_command::descendants::without_proc());
+    fence.args([
+        "fence",
+        "f",
+        "--create",
+        "--sequencer",
+        "1",
+        "--",
+        "bash",
+        "-c",
+        &format!("{TRAP}; {CLOSE}; {WRITE}"),
+    ]);
+    let mut first = shell.start_with(fence, "");
+    first.prints("inside").await;
+    wait_for_setup(&first).await;
+    assert_eq!(first.stop(Signal::KILL).await, None);
+    assert_next_holder_waits(&shell).await;
 }
 
 /// `lock` kills the group. A command under `sudo` survives that, like one that has left the group.
@@ -132,7 +158,61 @@ async fn a_script_needs_no_interpreter_line() {
     // A descriptor of this process could live on in another test's child, and make the script busy.
     Command::new("sh").args(["-c", r#"echo 'echo "$1"; exit 5' > "$0""#]).arg(&script).status().await.unwrap();
     fs::set_permissions(script, fs::Permissions::from_mode(0o755)).unwrap();
-    assert_eq!(shell.run("fence f --sequencer 1 -- ./script 'a b'", 5).await, "a b\n");
+    assert_eq!(shell.run("fence f --create --sequencer 1 -- ./script 'a b'", 5).await, "a b\n");
+}
+
+/// Starts a cluster, and returns it with the start of a `lock` command that names it.
+async fn start_cluster() -> (Cluster, String) {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    cluster.leader().await;
+    let lock = format!("lock --timeout 40s --endpoints {}", cluster.nodes[&1].address());
+    (cluster, lock)
+}
+
+#[tokio::test]
+async fn only_the_current_holder_creates_a_missing_fence() {
+    let ((_cluster, lock), shell) = (start_cluster().await, Shell::new(&[]));
+    let path = |name| shell.directory.path().join(name);
+    // The environment of the first holder stands for a job that was frozen.
+    let variables = shell.run(&format!("{lock} a -- env"), 0).await;
+    let former_holder = async || {
+        let mut program = Command::new(PROGRAM);
+        program.envs(
+            variables.lines().filter(|line| line.starts_with("PROOFMARK_")).filter_map(|line| line.split_once('=')),
+        );
+        let mut fence = shell.start_with(program, "fence f -- touch late");
+        assert_eq!(fence.exit().await, Some(77), "{}", fence.output());
+        fence.output()
+    };
+    let current_holder = format!("{lock} a -- '{PROGRAM}' fence f -- echo ran");
+
+    assert_eq!(shell.run(&current_holder, 0).await, "ran\n");
+    assert_has(&former_holder().await, "sequencer 1 is stale: the fence has admitted 2");
+    fs::write(path("f"), "").unwrap();
+    assert_has(&former_holder().await, "f is missing or empty, and sequencer 1 is stale");
+    assert_eq!(fs::read(path("f")).unwrap(), b"");
+    fs::remove_file(path("f")).unwrap();
+    assert_has(&former_holder().await, "f is missing or empty, and sequencer 1 is stale");
+    assert!(!path("f").exists() && !path("late").exists());
+    assert_eq!(shell.run(&current_holder, 0).await, "ran\n");
+}
+
+#[tokio::test]
+async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
+    let (((_first, first), (_second, second)), shell) =
+        (tokio::join!(start_cluster(), start_cluster()), Shell::new(&[]));
+    let (fence, file) = (format!("-- '{PROGRAM}' fence f -- true"), shell.directory.path().join("f"));
+    shell.run(&format!("{first} a {fence}"), 0).await;
+    let before = fs::read(&file).unwrap();
+    // The first of these has the sequencer that the fence has admitted.
+    for other in [format!("{second} a"), format!("{second} a"), format!("{first} b")] {
+        assert_has(&shell.run(&format!("{other} {fence}"), 77).await, "f is the fence of lock \"a\" of cluster");
+    }
+    assert_eq!(fs::read(&file).unwrap(), before);
+    shell.run(&format!("{first} a {fence}"), 0).await;
+
+    fs::remove_file(file).unwrap();
+    shell.run(&format!("{second} b {fence}"), 0).await;
 }
 
 /// Writes when the test lets it. It also ends if the test's directory is removed.

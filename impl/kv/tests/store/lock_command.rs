@@ -112,10 +112,11 @@ async fn commands_get_their_arguments_and_exit_with_their_codes() {
         ("lock a --shared --data b -- true", 2, "cannot be used with"),
         ("lock a", 2, "required arguments"),
         (&nowhere, 69, "the cluster is unavailable"),
-        ("fence f --sequencer 5 -- sh -c 'exit 4'", 4, ""),
+        ("fence f --sequencer 5 -- true", 2, "f is missing or empty; check the path, or start a new fence"),
+        ("fence f --create --sequencer 5 -- sh -c 'exit 4'", 4, ""),
         ("fence f --sequencer 4 -- echo ran", 77, "sequencer 4 is stale: the fence has admitted 5"),
         ("fence notes --sequencer 4 -- true", 2, "notes is not the file of a fence"),
-        ("fence none/f --sequencer 4 -- true", 74, "none/f"),
+        ("fence none/f --create --sequencer 4 -- true", 74, "none/f"),
         ("fence f --sequencer 5 -- no-such-program", 127, "cannot run"),
         ("fence f -- true", 2, "--sequencer"),
     ] {
@@ -177,7 +178,9 @@ async fn no_process_of_the_command_outlives_the_lock() {
 }
 
 #[cfg(target_os = "linux")]
-mod descendants;
+pub(crate) mod descendants;
+#[cfg(target_os = "linux")]
+mod users;
 
 /// util-linux's `script` provides the terminal.
 #[cfg(target_os = "linux")]
@@ -227,87 +230,12 @@ async fn a_real_time_signal_gives_128_plus_its_number() {
 #[tokio::test]
 async fn the_end_of_a_command_is_noticed_although_the_caller_has_blocked_sigchld() {
     let (_cluster, shell) = start().await;
-    for wrapper in ["lock a", "fence f --sequencer 1"] {
+    for wrapper in ["lock a", "fence f --create --sequencer 1"] {
         let mut env = tokio::process::Command::new("env");
         env.args(["--block-signal=CHLD", env!("CARGO_BIN_EXE_proofmark-kv")]);
         let mut process = shell.start_with(env, &format!("{wrapper} -- sh -c 'sleep 0.3; exit 3'"));
         assert_eq!(process.exit().await, Some(3), "{wrapper}");
     }
-}
-
-/// Commands under `sudo` refuse signals in the same way.
-#[cfg(target_os = "linux")]
-mod another_user {
-    use super::*;
-    use tokio::process::Command;
-
-    #[tokio::test]
-    async fn a_command_that_refuses_signals_is_not_reported_as_paused_or_killed() {
-        if !rustix::process::geteuid().is_root() {
-            return run_as_root().await;
-        }
-        // `killpg` fails for the first command. For the second it succeeds, since it reaches the shell.
-        tokio::join!(lose_the_lock(format!("exec {OTHER}")), lose_the_lock(format!("{OTHER}; true")));
-
-        let (_cluster, shell) = start().await;
-        let mut holder = lock(&shell, "", &format!("{OTHER} & until [ -e end ]; do sleep 0.05; done; exit 3"));
-        let other = process_of(&holder).await;
-        fs::write(shell.directory.path().join("end"), "").unwrap();
-        assert_eq!(holder.exit().await, Some(3));
-        send(other, Signal::KILL);
-        assert_has(&holder.output(), &format!("run on without the lock: no permission to signal process {other}"));
-
-        let mut holder = lock(&shell, "", &format!("exec {OTHER}"));
-        send(process_of(&holder).await, Signal::TERM);
-        assert_eq!(holder.exit().await, Some(143));
-        assert!(!holder.output().contains("warning"), "{}", holder.output());
-    }
-
-    async fn lose_the_lock(script: String) {
-        let (service, shell) = Service::start().await;
-        let mut holder = lock(&shell, SHORT_LEASE, &script);
-        let other = process_of(&holder).await;
-        let cause = format!("the command still runs: no permission to signal process {other}");
-        service.endanger(&holder).await;
-        assert_has(&holder.prints("the lease may have expired").await, "warning: ");
-        holder.prints(&format!("the lease may have expired; {cause}")).await;
-        send(holder.id(), Signal::TERM);
-        holder.prints("the signal cannot reach the whole command").await;
-
-        send(holder.id(), Signal::STOP);
-        service.answer_renewals(Ok(Response::SessionEnded));
-        assert_eq!(holder.stop(Signal::CONT).await, Some(76));
-        wait_for_state(&other.to_string(), "SR").await;
-        send(other, Signal::KILL);
-        let output = holder.output();
-        assert_has(&output, &format!("the lock is lost; {cause}"));
-        assert!(!output.contains("paused") && !output.contains("killed"), "{output}");
-    }
-
-    /// Starts `lock` without the capability to signal other users' processes.
-    fn lock(shell: &Shell, options: &str, script: &str) -> Process {
-        let mut setpriv = Command::new("setpriv");
-        setpriv.args(["--bounding-set=-kill", "--inh-caps=-kill", env!("CARGO_BIN_EXE_proofmark-kv")]);
-        shell.start_with(setpriv, &format!("lock a {options} -- sh -c {}", shlex::try_quote(script).unwrap()))
-    }
-
-    async fn process_of(holder: &Process) -> i32 {
-        let output = holder.prints(" started").await;
-        output.lines().find_map(|line| line.strip_suffix(" started")).unwrap().parse().unwrap()
-    }
-
-    /// Only root can start processes of two users. CI has `sudo`, which `.ci/install-tools` needs too.
-    async fn run_as_root() {
-        if std::env::var_os("CI").is_none() {
-            return proofmark_test_support::skip("commands of another user need root");
-        }
-        let mut sudo = Command::new("sudo");
-        let output = sudo.arg("-n").arg(std::env::current_exe().unwrap()).arg("another_user").output().await.unwrap();
-        assert!(output.status.success(), "{output:?}");
-        assert!(!String::from_utf8_lossy(&output.stdout).contains("ok. 0 passed"), "{output:?}");
-    }
-
-    const OTHER: &str = "setpriv --reuid=65534 sh -c 'echo $$ started; exec sleep 100'";
 }
 
 /// Options with which a holder is soon in jeopardy, but never gives up by itself.

@@ -78,6 +78,8 @@ impl Shell {
     /// Starts a command that has been prepared, with further arguments. The default lease of `lock` is an hour.
     pub(crate) fn start_with(&self, mut command: Command, line: &str) -> Process {
         let line = with_default(line, &["lock"], "--lease", "1h");
+        #[cfg(not(target_os = "linux"))]
+        let line = with_default(&line, &["lock"], "--allow-escapes", "");
         command.args(shlex::split(&line).unwrap()).env("PROOFMARK_ENDPOINTS", &self.endpoints);
         Process(proofmark_test_support::Process::start(command.as_std_mut(), self.directory.path()))
     }

@@ -5,6 +5,7 @@ use crate::kv::ClientError;
 use crate::locks::service::{Phase, Request, Response, Ticket};
 use crate::replicated::Bytes;
 use std::fmt;
+use std::time::Duration;
 
 /// A lock that was granted. Dropping it releases the lock in the background, so a program that is about to exit should
 /// call [`Self::release`] instead.
@@ -37,6 +38,11 @@ impl Guard {
     /// Returns whether the lock is held. It reads the clock, so it is right after any pause, and without a network.
     pub fn status(&self) -> Status {
         self.client.status()
+    }
+
+    /// Returns the time until the lock is in jeopardy, if no renewal succeeds. It is zero unless the lock is held.
+    pub fn time_left(&self) -> Duration {
+        self.client.keeper.time_left()
     }
 
     /// Waits until the lock is in jeopardy or lost, and returns which.

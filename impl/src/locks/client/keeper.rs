@@ -7,6 +7,7 @@ use crate::{Planted, kv};
 use parking_lot::Mutex;
 use proofmark_core::Time;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -95,6 +96,13 @@ impl Keeper {
 
     pub(super) fn status(&self) -> Status {
         self.with_session(|session, now| session.status(now))
+    }
+
+    pub(super) fn time_left(&self) -> Duration {
+        self.with_session(|session, now| match session.status(now) {
+            Status::Held if now < session.safe_until() => session.safe_until() - now,
+            _ => Duration::ZERO,
+        })
     }
 
     /// Waits while the session is in jeopardy.

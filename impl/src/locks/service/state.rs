@@ -500,7 +500,8 @@ impl Locks {
     }
 }
 
-const RESTORE_SKIP: u64 = 1 << 40;
+/// The sequencers of a restored cluster are above this, and those of any other are below it.
+pub(crate) const RESTORE_SKIP: u64 = 1 << 40;
 const SESSIONS: usize = 65_536;
 const ATTEMPTS: u64 = 262_144;
 const DATA_BYTES: u64 = 32 << 20;

@@ -181,7 +181,7 @@ impl Locker {
             }
             None | Some(Mishap::Close) => {}
         }
-        match Fence::new(shared.directory.join(format!("{}.fence", turn.lock))).enter(sequencer) {
+        match Fence::new(shared.directory.join(format!("{}.fence", turn.lock))).enter_or_create(sequencer) {
             Ok(_inside) => shared.history().write(index, true),
             Err(FenceError::Stale(_)) => shared.history().write(index, false),
             Err(error) => return Err(io::Error::other(error)),

@@ -1,0 +1,65 @@
+//! The holder of a lock, as `lock` describes it to `fence` in the environment.
+
+use crate::args::Connection;
+use crate::{Exit, Failure, Result, usage};
+use clap::Parser;
+use proofmark_impl::drive::ClusterId;
+use proofmark_impl::kv::Client;
+use proofmark_impl::locks::client::Watcher;
+use std::env;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+
+pub(crate) struct Holder {
+    pub(crate) lock: String,
+    pub(crate) cluster: ClusterId,
+    pub(crate) sequencer: u64,
+}
+
+#[derive(Parser)]
+#[command(no_binary_name = true)]
+struct Flags {
+    #[command(flatten)]
+    connection: Connection,
+}
+
+impl Holder {
+    /// Returns the variables for the command of `lock`.
+    pub(crate) fn environment(&self, connection: &Connection) -> Vec<(&'static str, OsString)> {
+        let flags = connection.flags();
+        let flags = shlex::bytes::try_join(flags.iter().map(|flag| flag.as_encoded_bytes()));
+        vec![
+            (LOCK, self.lock.clone().into()),
+            (SEQUENCER, self.sequencer.to_string().into()),
+            (CLUSTER, self.cluster.to_string().into()),
+            (CONNECTION, OsString::from_vec(flags.expect("arguments have no zero bytes"))),
+        ]
+    }
+
+    /// Returns the holder that the environment describes, if it has this sequencer.
+    pub(super) fn with_sequencer(sequencer: u64) -> Option<Self> {
+        let cluster = ClusterId(u32::from_str_radix(&env::var(CLUSTER).ok()?, 16).ok()?);
+        let holder = Self { lock: env::var(LOCK).ok()?, cluster, sequencer: env::var(SEQUENCER).ok()?.parse().ok()? };
+        (holder.sequencer == sequencer).then_some(holder)
+    }
+
+    /// Asks the cluster whether this is still the holder. If so, no fence has seen a later one.
+    pub(super) async fn is_current(&self) -> Result<bool> {
+        let unknown = || usage(format!("{CONNECTION} does not name the cluster"));
+        let flags = env::var_os(CONNECTION).and_then(|text| shlex::bytes::split(text.as_encoded_bytes()));
+        let flags = flags.ok_or_else(unknown)?.into_iter().map(OsString::from_vec);
+        let Flags { connection } = Flags::try_parse_from(flags).map_err(|_| unknown())?;
+
+        let client = Client::new(connection.endpoints(), connection.options()?);
+        let view = Watcher::new(client.clone(), &self.lock).next().await;
+        let holders = view.map_err(|error| Failure(Exit::NoCluster, error.to_string()))?.holders;
+        let has_sequencer = holders.is_some_and(|holders| holders.sequencer == self.sequencer);
+        Ok(has_sequencer && client.cluster_id() == Some(self.cluster))
+    }
+}
+
+const LOCK: &str = "PROOFMARK_LOCK";
+pub(super) const SEQUENCER: &str = "PROOFMARK_SEQUENCER";
+const CLUSTER: &str = "PROOFMARK_LOCK_CLUSTER";
+/// The flags with which `lock` has reached the cluster, quoted as for a shell.
+const CONNECTION: &str = "PROOFMARK_LOCK_CONNECTION";
