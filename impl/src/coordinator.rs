@@ -17,6 +17,7 @@
 mod bug;
 mod caller;
 mod catalog;
+mod contract;
 mod driver;
 mod error;
 mod link;
@@ -26,6 +27,7 @@ mod resource;
 mod timers;
 
 pub use bug::Bug;
+pub use contract::ResourceTest;
 pub use error::{Error, OpenError};
 pub use resource::{Branch, Participant, Resource, ResourceError, Resources};
 
