@@ -80,6 +80,7 @@ skip() {
 skip_deep_checks() {
     skip "the recorders for raft-rs and openraft are only linted; \`.ci/deep recorders\` and \`openraft\` test them"
     skip "scans that allocate nothing; \`.ci/deep growth\` counts the instructions of the tests of growth"
+    skip "the PostgreSQL resource over TLS; \`.ci/deep tests\` tests it"
     skip "the simulator with tokio_unstable; \`.ci/deep simulator\` tests it"
     skip "each user's project built alone, and its doc tests; \`.ci/deep projects\` runs them"
     skip "that links miss the mutants that do not name them; \`.ci/deep verify\` checks it"
@@ -216,6 +217,11 @@ in_workspace() {
 # The example of two-phase commit starts PostgreSQL.
 test_transfers() {
     in_workspace benches test -p transfers "$@"
+}
+
+# Clippy sees only the members of a workspace, and no member of the main one enables this feature.
+lint_postgres() {
+    step "clippy of the PostgreSQL resource" in_workspace . clippy -p proofmark-impl --features postgres -- -D warnings
 }
 
 # Tests the scheduler with the alias of its example, as a user does.

@@ -22,6 +22,8 @@ mod driver;
 mod error;
 mod link;
 mod log;
+#[cfg(feature = "postgres")]
+pub mod postgres;
 mod recovered;
 mod resource;
 mod timers;

@@ -1,6 +1,8 @@
-//! Runs both programs.
+//! Runs both programs, and tests the Postgres resource and the ready test of resources.
 
 #![cfg(unix)]
 
 mod bank;
+mod contract;
 mod memory;
+mod postgres;

@@ -14,6 +14,8 @@ use std::sync::Arc;
 /// Calls for different transactions run at the same time, so those that wait for locks must not keep `commit` and
 /// `abort` from running. A call that times out is dropped. Its work may still take effect later, as may that of a
 /// call that has failed. A panic counts as an error.
+///
+/// [`ResourceTest`](super::ResourceTest) tests an implementation. The feature `postgres` adds one for Postgres.
 pub trait Resource: Send + Sync + 'static {
     /// This resource's part of a transaction, such as some statements, or a connection on which they have run.
     type Work: Send + 'static;

@@ -30,22 +30,27 @@ impl Postgres {
             return None;
         };
 
-        let path = directory.as_ref();
-        let is_root = fs::metadata(path).unwrap().uid() == 0;
-        let password = format!("{:016x}", RandomState::new().hash_one(path));
-        fs::set_permissions(path, Permissions::from_mode(0o700)).unwrap();
-        fs::write(path.join("password"), &password).unwrap();
-        if is_root {
-            chown(path, Some(NOBODY), None).unwrap();
-            chown(path.join("password"), Some(NOBODY), None).unwrap();
-        }
-
-        let server =
-            Self { programs, directory: Box::new(directory), is_root, port: reserve_ports(1), password, database };
+        let password = format!("{:016x}", RandomState::new().hash_one(directory.as_ref()));
+        let server = Self::new(programs, Box::new(directory), password, database);
+        server.write("password", &server.password);
         server.run("initdb", &["-D", "data", "-U", "test", "--no-sync", "--auth", "password", "--pwfile", "password"]);
         server.start();
         server.run("psql", &[&server.url_of("postgres"), "-c", &format!("CREATE DATABASE {database}")]);
         Some(server)
+    }
+
+    /// Starts a standby of this server in an empty temporary directory.
+    #[must_use]
+    pub fn create_standby(&self, directory: impl AsRef<Path> + Send + Sync + 'static) -> Self {
+        let standby = Self::new(self.programs.clone(), Box::new(directory), self.password.clone(), self.database);
+        standby.run("pg_basebackup", &["-D", "data", "-R", "-c", "fast", "--no-sync", "-d", &self.url()]);
+        standby.start();
+        standby
+    }
+
+    /// Makes a running standby a primary.
+    pub fn promote(&self) {
+        self.run("pg_ctl", &["promote", "-D", "data"]);
     }
 
     /// Starts the server, and waits for its recovery. It need not sync, since tests kill only processes.
@@ -69,6 +74,18 @@ impl Postgres {
         self.url_of(self.database)
     }
 
+    /// Returns the server's port on 127.0.0.1.
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// Writes a file that only the server can read. Its data directory is `data`.
+    pub fn write(&self, name: &str, text: &str) {
+        let path = self.path().join(name);
+        fs::write(&path, text).unwrap();
+        self.own(&path, 0o600);
+    }
+
     /// Returns a `psql` that connects to the database, and prints only the values of results.
     pub fn psql(&self) -> Command {
         let mut psql = self.command("psql");
@@ -79,6 +96,31 @@ impl Postgres {
     /// Returns the numbers in the only column of a query's result.
     pub fn query(&self, query: &str) -> Vec<i64> {
         self.run("psql", &[&self.url(), "-At", "-c", query]).lines().map(|line| line.parse().unwrap()).collect()
+    }
+
+    /// Runs statements in one transaction.
+    pub fn execute(&self, statements: &str) {
+        self.run("psql", &[&self.url(), "-c", statements]);
+    }
+
+    fn new(
+        programs: PathBuf,
+        directory: Box<dyn AsRef<Path> + Send + Sync>,
+        password: String,
+        database: &'static str,
+    ) -> Self {
+        let is_root = fs::metadata(&*directory).unwrap().uid() == 0;
+        let server = Self { programs, directory, is_root, port: reserve_ports(1), password, database };
+        server.own(server.path(), 0o700);
+        server
+    }
+
+    /// Gives a file to the server's user.
+    fn own(&self, path: &Path, mode: u32) {
+        fs::set_permissions(path, Permissions::from_mode(mode)).unwrap();
+        if self.is_root {
+            chown(path, Some(NOBODY), None).unwrap();
+        }
     }
 
     fn path(&self) -> &Path {

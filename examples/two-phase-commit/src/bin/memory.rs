@@ -70,3 +70,13 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     Ok(coordinator.close().await?)
 }
+
+#[tokio::test]
+async fn an_account_keeps_the_promises_of_a_resource() {
+    use proofmark_impl::coordinator::ResourceTest;
+
+    ResourceTest::new(Account::new(100), async |_, amount| Ok(amount), async |account| Ok(account.balance()))
+        .failing_work(async |account| Ok(-account.balance() - 1))
+        .run()
+        .await;
+}

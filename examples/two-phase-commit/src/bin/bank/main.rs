@@ -1,8 +1,10 @@
 //! Moves money between the accounts of two Postgres databases. The program and each server may be killed at any time.
 
-mod database;
+mod accounts;
 
-use database::{ACCOUNTS, Change, Database};
+use accounts::ACCOUNTS;
+use proofmark_impl::coordinator::postgres::tokio_postgres::Config;
+use proofmark_impl::coordinator::postgres::{self, Postgres};
 use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, ResourceError, Resources};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -24,11 +26,8 @@ async fn run() -> Result<(), ResourceError> {
     let [directory, first, second, transfers] = &arguments[..] else { return Err(USAGE.into()) };
     let transfers: usize = transfers.parse().map_err(|_| USAGE)?;
 
-    // Each resource has the name of its database, so a mix-up of the addresses cannot give that name to other data.
     let mut resources = Resources::new();
-    let first = Database::open(first).await?;
-    let second = Database::open(second).await?;
-    let banks = [first, second].map(|database| resources.add(&database.name(), database));
+    let banks = [add_bank(&mut resources, first).await?, add_bank(&mut resources, second).await?];
 
     let coordinator = Coordinator::open(directory, &resources, Options::default()).await?;
     coordinator.resolve().await?;
@@ -43,19 +42,27 @@ async fn run() -> Result<(), ResourceError> {
     }
 
     coordinator.resolve().await?;
-    println!("total {}", banks[0].resource().total().await? + banks[1].resource().total().await?);
+    println!("total {}", accounts::total(banks[0].resource()).await? + accounts::total(banks[1].resource()).await?);
     Ok(coordinator.close().await?)
+}
+
+/// Each resource has the name of its database, so a mix-up of the addresses cannot give that name to other data.
+async fn add_bank(resources: &mut Resources, url: &str) -> Result<Participant<Postgres>, ResourceError> {
+    let config: Config = url.parse().map_err(postgres::Error::from)?;
+    let name = config.get_dbname().ok_or("each URL must name its database")?.to_owned();
+    accounts::create(&config).await?;
+    Ok(resources.add(&name, Postgres::new(config)))
 }
 
 async fn make_transfers(
     coordinator: Coordinator,
-    banks: [Participant<Database>; 2],
+    banks: [Participant<Postgres>; 2],
     count: usize,
 ) -> Result<(), Error> {
     for _ in 0..count {
         let transfer = fastrand::i64(0..);
         let amount = fastrand::i64(-100..=100);
-        let change = |amount| Change { transfer, account: fastrand::i32(0..ACCOUNTS), amount };
+        let change = |amount| accounts::change(transfer, fastrand::i32(0..ACCOUNTS), amount);
 
         // All clients lock a row of the first bank before one of the second, so they cannot deadlock.
         match coordinator.commit_in_order([banks[0].branch(change(-amount)), banks[1].branch(change(amount))]).await {
