@@ -41,7 +41,7 @@ fn quoted_code_is_in_its_source() {
         ),
         ("docs/how-to/link-code.md", format!("{project} harness/examples/stop_and_wait.rs").as_str()),
         ("docs/libraries/paxos.md", "impl/examples/replicated_map.rs"),
-        ("docs/libraries/raft.md", "impl/examples/replicated_map.rs"),
+        ("docs/libraries/raft.md", "impl/examples/replicated_map.rs impl/tests/versions/machines.rs"),
         ("docs/operating/lock-service.md", "impl/src/locks/client.rs"),
         ("docs/tutorials/check-code.md", format!("{project} harness/tests/protocol.rs").as_str()),
         (

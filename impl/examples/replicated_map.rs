@@ -98,9 +98,10 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
         founders.insert(id, listener.local_addr()?.to_string());
         listeners.push((id, listener));
     }
+    let cluster = ClusterId::random();
     let mut servers = Vec::new();
     for (id, listener) in listeners {
-        prepare::<L>(id, &founders, &directory(id))?;
+        prepare::<L>(cluster, id, &founders, &directory(id))?;
         servers.push(start::<L>(id, listener, &directory(id))?);
     }
 
@@ -115,7 +116,7 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
     administer(&servers, async |leader| leader.remove_member(NodeId(3)).await).await?;
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
-    prepare::<L>(NodeId(4), &Addresses::new(), &directory(NodeId(4)))?;
+    prepare::<L>(cluster, NodeId(4), &Addresses::new(), &directory(NodeId(4)))?;
     servers.push(start(NodeId(4), listener, &directory(NodeId(4)))?);
     administer(&servers, async |leader| leader.add_voter(NodeId(4), &address).await).await?;
 
@@ -133,8 +134,8 @@ async fn run<L: Protocol>(out: &mut impl Write) -> Result<()> {
 }
 
 /// Prepares the directory of a new server. One that joins a running cluster has no founders.
-fn prepare<L: Protocol>(id: NodeId, founders: &Addresses, directory: &Path) -> Result<()> {
-    let identity = Identity { cluster: ClusterId(1), node: id, founders: founders.clone(), protocol: L::NAME.into() };
+fn prepare<L: Protocol>(cluster: ClusterId, id: NodeId, founders: &Addresses, directory: &Path) -> Result<()> {
+    let identity = Identity { cluster, node: id, founders: founders.clone(), protocol: L::NAME.into() };
     Storage::create::<L::Record>(directory, wal::Options::default(), &identity, &[])?;
     Ok(())
 }

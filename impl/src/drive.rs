@@ -83,6 +83,7 @@ mod tasks;
 mod tcp;
 mod timers;
 mod tls;
+mod versions;
 mod wire;
 
 pub use crate::replicated::change::AdminError;

@@ -37,6 +37,8 @@ mod mark;
 mod peers;
 mod pool;
 mod recovery;
+#[cfg(feature = "drive")]
+mod schema;
 mod segment;
 mod snapshot;
 mod spare;

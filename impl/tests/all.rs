@@ -12,4 +12,5 @@ mod nodes;
 mod planted;
 mod snapshots;
 mod stored;
+mod versions;
 mod wal;

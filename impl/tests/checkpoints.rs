@@ -6,6 +6,7 @@ use proofmark_impl::raft::{self, Bytes, Membership, Raft, Record, Timer};
 use proofmark_impl::replicated::{Config, Operation, Proposal, ReplicatedLog, Server, Service, StateMachine};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 struct Sum(u64);
@@ -86,4 +87,44 @@ fn a_server_refuses_the_raft_log_of_another_node() {
 fn a_server_refuses_the_paxos_log_of_another_node() {
     let log = paxos::Config::new(NodeId(0), paxos::Members::new([NodeId(0)], []));
     let _ = Server::<Paxos<_>, Sum>::recover(&Config { id: NodeId(1), log, snapshot_every: 1 }, &[]);
+}
+
+/// postcard writes the list only if it has numbers, but always expects it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct Sparse {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    numbers: Vec<u64>,
+}
+
+impl StateMachine for Sparse {
+    type Command = Vec<u64>;
+    type Output = ();
+
+    fn apply(&mut self, numbers: &Vec<u64>) {
+        self.numbers.clone_from(numbers);
+    }
+}
+
+#[test]
+fn a_later_checkpoint_that_cannot_be_read_never_replaces_the_log() {
+    let id = NodeId(0);
+    let config = Config { id, log: raft::Config::new(id, Membership::new([id], [])), snapshot_every: u64::MAX };
+    let (mut node, _) = Server::<Raft<_>, Sparse>::recover(&config, &[]);
+    let run = |node: &mut Server<Raft<_>, Sparse>, input| {
+        let mut inputs = VecDeque::from([input]);
+        while let Some(input) = inputs.pop_front() {
+            for output in node.step(Time::default(), input).release(&mut MemoryLog::new()).unwrap() {
+                if let Output::Send { message, .. } = output {
+                    inputs.push_back(Input::Receive { from: id, message });
+                }
+            }
+        }
+    };
+    run(&mut node, Input::Fired(Timer::Election));
+    run(&mut node, Input::Request(Operation { id: 1, command: vec![7] }));
+    assert!(!node.begin_checkpoint(Time::default(), &mut Effects::none())().is_empty());
+
+    run(&mut node, Input::Request(Operation { id: 2, command: Vec::new() }));
+    let task = node.begin_checkpoint(Time::default(), &mut Effects::none());
+    assert!(catch_unwind(AssertUnwindSafe(task)).is_err());
 }

@@ -219,7 +219,8 @@ async fn a_peer_of_f92a1dbb_is_admitted() {
     let mut stream = TcpStream::connect(&node.address).await.unwrap();
     // It offers versions 1 to 4. Its credentials have the ID 9 for its directory, and no fingerprint.
     stream.write_all(&frame(b"PMRK\x01\x04\x01\x07\x01\x02\x01\0\0\x01\x01\x02\x09\0")).await.unwrap();
-    assert_eq!(read_frame(&mut stream).await, b"\0\x04\x07\0\x04raft");
+    // That release ignores the bytes after the name of the protocol, where the schema is.
+    assert!(read_frame(&mut stream).await.starts_with(b"\0\x04\x07\0\x04raftPMSC"));
     assert_eq!(read_frame(&mut stream).await, [0], "a receipt follows the handshake");
 }
 

@@ -2,7 +2,7 @@
 
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::raft::{self, Membership, Raft};
-use proofmark_impl::replicated::{Config, Operation, Proposal, Response, Server, StateMachine};
+use proofmark_impl::replicated::{Config, Operation, Proposal, Response, Schema, Server, StateMachine};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -50,6 +50,8 @@ fn config(id: NodeId) -> Config<raft::Config> {
 pub struct Cluster {
     servers: Vec<Node>,
     disks: Vec<MemoryLog<<Node as Core>::Record>>,
+    /// The types with which each disk was written.
+    schemas: Vec<Schema>,
     /// The messages in flight: sender, receiver and message.
     network: VecDeque<(NodeId, NodeId, <Node as Core>::Message)>,
     timers: BTreeMap<(NodeId, <Node as Core>::Timer), Time>,
@@ -72,6 +74,7 @@ impl Cluster {
         let mut cluster = Self {
             servers,
             disks: vec![MemoryLog::new(); SERVERS.into()],
+            schemas: vec![Schema::of::<Store>(); SERVERS.into()],
             network: VecDeque::new(),
             timers: BTreeMap::new(),
             now: Time::default(),
@@ -107,7 +110,10 @@ impl Cluster {
         self.timers.retain(|(of, _), _| *of != id);
         let disk = &mut self.disks[id.index()];
         disk.crash();
+        let schema = Schema::of::<Store>();
+        schema.check(&self.schemas[id.index()]).expect("the disk has the types of this program");
         let (server, effects) = Node::recover(&config(id), disk.durable());
+        self.schemas[id.index()] = schema;
         self.servers[id.index()] = server;
         self.carry_out(id, effects);
     }

@@ -9,7 +9,17 @@ pub use crate::replicated::suffix::set_short_log;
 pub use crate::two_phase::compaction::compact as compact_two_phase;
 pub use crate::{if_mutants, mutate};
 
+use crate::replicated::StateMachine;
 use serde::Serialize;
+
+/// Collects the types of a state machine's versions.
+pub trait VersionList {
+    /// Adds the next version.
+    fn add_version<S: StateMachine>(&mut self);
+
+    /// Notes that the following versions are wrapped in sessions.
+    fn add_sessions(&mut self);
+}
 
 /// Keeps some items only if this crate has the feature `mutants`.
 ///

@@ -18,7 +18,7 @@ pub use fingerprint::Fingerprint;
 pub use proposal::{Operation, Proposal};
 pub use settings::{ConfigError, ENTRY_BYTES, Limits};
 
-pub(crate) use crate::internal::{MAX_COUNTER, size};
+pub(crate) use crate::internal::{MAX_COUNTER, VersionList, size};
 pub(crate) use garbage::discard;
 pub(crate) use outbox::Outbox;
 pub(crate) use parts::{Assembly, Parts};
@@ -189,8 +189,11 @@ pub enum Reply<C> {
 
 /// A deterministic state machine. Its value, in the format of [`postcard`], is its snapshot.
 ///
-/// postcard has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`, nor a
-/// snapshot of a type with other fields. A server reads its first snapshot back, and panics if that fails.
+/// postcard has no field names. It cannot read serde's `flatten`, `skip_serializing_if`, `tag` and `untagged`. A server
+/// reads its first snapshot back, and panics if that fails. Unless [`Self::CLONES_CHEAPLY`] is set, the driver also
+/// reads each checkpoint back, and stops instead of replacing the log with one that is unreadable.
+///
+/// To change its types or the results of its commands, add a version with `proofmark_impl::replicated::Upgrade`.
 pub trait StateMachine: Part {
     /// A command, which may change the state or only read it.
     type Command: Part;
@@ -215,5 +218,43 @@ pub trait StateMachine: Part {
     /// Returns whether [`Self::query`] answers a command. Implement it if the answer is expensive.
     fn is_query(&self, command: &Self::Command) -> bool {
         self.query(command).is_some()
+    }
+
+    // `Upgrade` implements the remaining items, and the state machines that wrap another pass them on.
+
+    /// The number of its versions.
+    #[doc(hidden)]
+    const LATEST_VERSION: u32 = 1;
+
+    /// Lists its versions, from the first to the latest.
+    #[doc(hidden)]
+    fn list_versions(list: &mut impl VersionList) {
+        list.add_version::<Self>();
+    }
+
+    /// Returns the version to which it has migrated.
+    #[doc(hidden)]
+    fn version_of_state(&self) -> u32 {
+        1
+    }
+
+    /// Returns the first version that can read a command.
+    #[doc(hidden)]
+    fn version_of_command(command: &Self::Command) -> u32 {
+        let _ = command;
+        1
+    }
+
+    /// Appends the state, without its version, to a buffer.
+    #[doc(hidden)]
+    fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
+        postcard::to_extend(self, buffer).expect("a state machine can be serialised")
+    }
+
+    /// Reads a state of one of its versions, and also returns the bytes after it.
+    #[doc(hidden)]
+    fn decode_state(version: u32, bytes: &[u8]) -> postcard::Result<(Self, &[u8])> {
+        let _ = version;
+        postcard::take_from_bytes(bytes)
     }
 }

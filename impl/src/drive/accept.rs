@@ -105,7 +105,7 @@ async fn greet<S: Service>(
     };
     let admitted: io::Result<_> = admit.await;
     let answer = admitted.as_ref().map(|(welcome, ..)| welcome).map_err(ToString::to_string);
-    wire.writer.write(&answer).await?;
+    Welcome::write(&mut wire.writer, answer, shared.versions.schema.as_ref()).await?;
     admitted.map(|(_, guest, slot)| (wire, guest, slot))
 }
 

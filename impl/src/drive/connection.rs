@@ -1,8 +1,9 @@
 //! A client's connection to one node.
 
 use super::handle::command_bytes;
-use super::wire::Wire;
+use super::wire::{Wire, invalid};
 use super::{Answer, ClusterId, Hello, Tls, Welcome};
+use crate::replicated::Schema;
 use parking_lot::Mutex;
 use proofmark_core::Part;
 use std::collections::BTreeMap;
@@ -30,26 +31,43 @@ impl<C: Part, O: Part> Connection<C, O> {
     /// Connects to the node at `host:port`, which must belong to `cluster` if that is given.
     ///
     /// # Errors
-    /// If the node cannot be reached, or rejects the client.
+    /// If the node cannot be reached or rejects the client, or if `C` or `O` do not [fit](crate::replicated::Schema)
+    /// the node's types.
     pub async fn open(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
-        Self::open_with(Hello::new(cluster, None), address, tls).await
+        Self::open_checked(Hello::new(cluster, None), address, tls).await
     }
 
     /// Like [`open`](Self::open), but may use the room that a node reserves for operators and for other members.
     ///
     /// # Errors
-    /// If the node cannot be reached, or rejects the client.
+    /// Those of [`open`](Self::open).
     pub async fn open_as_operator(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
-        Self::open_with(Hello::of_client(cluster, true), address, tls).await
+        Self::open_checked(Hello::of_client(cluster, true), address, tls).await
     }
 
+    /// Connects without comparing types. Those of the store are fixed by the version of the protocol.
+    #[cfg(feature = "kv")]
     pub(crate) async fn open_with(hello: Hello, address: &str, tls: Option<&Tls>) -> io::Result<Self> {
         let (wire, welcome) = Box::pin(hello.connect(address, tls)).await?;
+        Ok(Self::start(wire, welcome))
+    }
+
+    async fn open_checked(hello: Hello, address: &str, tls: Option<&Tls>) -> io::Result<Self> {
+        let (wire, welcome) = Box::pin(hello.connect(address, tls)).await?;
+        if let Some(Err(change)) = wire.schema.as_deref().map(Schema::check_client::<C, O>) {
+            return Err(invalid(format!(
+                "the node at {address} has other types than this client: {change}; give it the node's types"
+            )));
+        }
+        Ok(Self::start(wire, welcome))
+    }
+
+    fn start(wire: Wire, welcome: Welcome) -> Self {
         let expiry = wire.expiry;
         let (queue, commands) = mpsc::channel(QUEUE);
         let calls = Arc::new(Mutex::new(Calls { last: 0, waiting: BTreeMap::new(), error: None }));
         tokio::spawn(exchange(wire, commands, calls.clone()));
-        Ok(Self { welcome, expiry, queue, calls })
+        Self { welcome, expiry, queue, calls }
     }
 
     /// Returns the node's answer to the handshake.

@@ -11,6 +11,7 @@ use super::handle::{Call, Caller, Inbox, MESSAGES};
 use super::pauses::{Pauses, Start};
 use super::tasks::{Tasks, free_in_background};
 use super::timers::Timers;
+use super::versions::{NewSchema, Versions};
 use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
 use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
@@ -66,6 +67,8 @@ pub struct Driver<S: Service> {
     /// The voters at the last tick.
     voters: BTreeSet<NodeId>,
     addresses: BTreeMap<NodeId, String>,
+    /// The member for which a migration has last had to wait, so that it is logged once.
+    outdated_member: Option<NodeId>,
     observer: Option<Arc<dyn Observer<S>>>,
     requests: Counter,
 }
@@ -109,6 +112,7 @@ impl<S: Service> Driver<S> {
     ///
     /// # Errors
     /// If the records cannot be read or are of another service or node, or no thread can be started for the disk.
+    /// Also if the types of the state machine do not [fit](crate::replicated::Schema) those that the directory has.
     ///
     /// # Panics
     /// If the configuration of the log is invalid. Its method `validate` returns the same message as an error.
@@ -126,7 +130,13 @@ impl<S: Service> Driver<S> {
         options: Options,
         observer: Option<Arc<dyn Observer<S>>>,
     ) -> Result<Self, Error> {
-        let (node, effects) = S::recover_from_checkpoint(config, storage.take_checkpoint()?, |records| {
+        let schema = S::schema();
+        let new_schema = NewSchema::compare(schema.as_ref(), &storage)?;
+        let checkpoint = match new_schema {
+            Some(_) => NewSchema::take_checkpoint::<S>(&mut storage, config)?,
+            None => storage.take_checkpoint()?,
+        };
+        let (node, effects) = S::recover_from_checkpoint(config, checkpoint, |records| {
             let mut frames = storage.read_frames()?;
             mutate!(options, LastFrameIgnored => frames.pop());
             records.extend(frames.into_iter().flatten());
@@ -134,10 +144,14 @@ impl<S: Service> Driver<S> {
         })?;
         storage.check_owner(node.configured_node())?;
         let admission = Arc::new(Admission::open(&storage, node.fingerprint())?);
+        if let Some(new_schema) = new_schema {
+            new_schema.store(&storage)?;
+        }
         let Storage { identity, wal, sizes, .. } = storage;
         let probes = mpsc::channel(MESSAGES);
         let (mut handle, inbox) = Handle::new(options.queue_bytes, probes.0);
         handle.admission = admission;
+        handle.versions = Arc::new(Versions::new(schema, node.version_of_state()));
         // The log and the network may still have operations of an earlier start.
         let mut last_id = fastrand::u64(..1 << 62);
         mutate!(options, OperationIdsRestart => last_id = 0);
@@ -170,6 +184,7 @@ impl<S: Service> Driver<S> {
             last_id,
             leader: None,
             voters: BTreeSet::new(),
+            outdated_member: None,
             requests: counter!("proofmark_requests_total"),
         })
     }
@@ -282,7 +297,7 @@ impl<S: Service> Driver<S> {
                 let in_time = messages.extract_if(.., |_| !start.is_some_and(Start::is_long));
                 in_time.for_each(|(from, message)| driver.screen_and_receive(from, message));
                 if !calls.is_empty() {
-                    driver.submit(&mut calls);
+                    driver.submit(&mut calls, network);
                 }
                 driver.take_admin_calls(network);
                 match timer {
@@ -353,12 +368,14 @@ impl<S: Service> Driver<S> {
         }
     }
 
-    fn submit(&mut self, calls: &mut Vec<Call<S>>) {
+    fn submit(&mut self, calls: &mut Vec<Call<S>>, network: &dyn Network<S>) {
         self.requests.increment(calls.len() as u64);
         let mut operations = Vec::with_capacity(calls.len());
         for (command, caller) in calls.drain(..) {
             if self.space.refuses_writes && self.node.writes(&command) {
                 caller.answer(Err(Refusal::NoSpace));
+            } else if self.node.migration_by(&command).is_some_and(|version| self.awaits_upgrade(version, network)) {
+                caller.answer(Err(Refusal::Busy));
             } else {
                 self.last_id += 1;
                 self.callers.insert(self.last_id, caller);
@@ -366,6 +383,21 @@ impl<S: Service> Driver<S> {
             }
         }
         self.step(|node, now, effects| node.submit(now, operations, effects));
+    }
+
+    /// Returns whether the node leads a member that could not follow a migration to this version.
+    fn awaits_upgrade(&mut self, version: u32, network: &dyn Network<S>) -> bool {
+        let Status { leader, voters, learners, .. } = self.node.status();
+        let is_outdated = |member: &NodeId| *member != self.id && !network.has_version(*member, version);
+        let outdated = voters.union(&learners).copied().find(is_outdated).filter(|_| leader == Some(self.id));
+        if std::mem::replace(&mut self.outdated_member, outdated) != outdated
+            && let Some(member) = outdated
+        {
+            tracing::warn!(
+                "commands of version {version} wait until node {member} runs it; upgrade or remove that node"
+            );
+        }
+        outdated.is_some()
     }
 
     fn screen_and_receive(&mut self, from: NodeId, mut message: S::Message) {
@@ -458,6 +490,7 @@ impl<S: Service> Driver<S> {
         self.timers.arm(Timer::Tick, self.now, Wait::of(TICK));
         self.postpone_timeouts(None, network);
         self.needs_maintenance = true;
+        self.handle.versions.set_version_of_state(self.node.version_of_state());
         let addresses = self.node.addresses();
         network.update(&addresses, Ping { is_full: self.space.is_full, incarnation: self.node.incarnation() });
         self.continue_action(network);

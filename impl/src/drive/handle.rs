@@ -3,6 +3,7 @@
 use super::Certificate;
 use super::admin::AdminCall;
 use super::admission::Admission;
+use super::versions::Versions;
 use crate::failure_detector;
 use crate::replicated::{Service, size};
 use proofmark_core::NodeId;
@@ -24,6 +25,7 @@ pub struct Handle<S: Service> {
     pub(super) admin: mpsc::Sender<AdminCall>,
     pub(super) gates: Option<Gates<S::Command, S::Output>>,
     pub(super) admission: Arc<Admission>,
+    pub(super) versions: Arc<Versions>,
 }
 
 /// Checks the commands of one remote client.
@@ -54,7 +56,7 @@ pub type Answer<O> = Result<O, Refusal>;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// The node is overloaded. Ask again later.
+    /// The node is overloaded, or a member lacks the version that the command needs. Ask again later.
     #[error("the node is busy")]
     Busy,
     /// The node does not lead. It gives the leader's address, if it knows it.
@@ -131,6 +133,7 @@ impl<S: Service> Handle<S> {
             admin: admin.0,
             gates: None,
             admission: Arc::default(),
+            versions: Arc::default(),
         };
         (handle, Inbox { calls: calls.1, messages: messages.1, admin: admin.1 })
     }

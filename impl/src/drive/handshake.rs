@@ -1,8 +1,9 @@
 //! The first frames of a connection. Later versions may append fields to them, which this one ignores.
 
 use super::admission::Credentials;
-use super::wire::{Reader, Wire, in_time, invalid};
+use super::wire::{Reader, Wire, Writer, in_time, invalid};
 use super::{ClusterId, Tls, UNNAMED_PROTOCOL};
+use crate::replicated::Schema;
 use bytes::BytesMut;
 use proofmark_core::NodeId;
 use serde::de::DeserializeOwned;
@@ -105,7 +106,7 @@ impl Hello {
         let connect = async {
             let mut wire = Wire::connect(address, tls).await?;
             wire.writer.write(self).await?;
-            match Welcome::read(&mut wire.reader).await? {
+            match Welcome::read(&mut wire).await? {
                 Ok(welcome) if self.versions.contains(&welcome.version) => Ok((wire, welcome)),
                 Ok(Welcome { version, .. }) => Err(invalid(format!("the node chose the unknown version {version}"))),
                 Err(reason) => {
@@ -151,9 +152,25 @@ impl Hello {
 }
 
 impl Welcome {
-    /// Reads a node's answer, which may be the reason for a rejection.
-    async fn read(reader: &mut Reader) -> io::Result<Result<Self, String>> {
-        let (answer, _) = take::<Result<Self, String>>(&read_frame(reader).await?)?;
+    /// Writes a node's answer, followed by its schema if it accepts the connection and has one.
+    pub(super) async fn write(
+        writer: &mut Writer,
+        answer: Result<&Self, String>,
+        schema: Option<&Schema>,
+    ) -> io::Result<()> {
+        match schema.filter(|_| answer.is_ok()) {
+            Some(schema) => writer.write(&(answer, SCHEMA_MARK, schema)).await,
+            None => writer.write(&answer).await,
+        }
+    }
+
+    /// Reads a node's answer, which may be the reason for a rejection, and notes the node's schema.
+    async fn read(wire: &mut Wire) -> io::Result<Result<Self, String>> {
+        let frame = read_frame(&mut wire.reader).await?;
+        let (answer, rest) = take::<Result<Self, String>>(&frame)?;
+        if let Some(schema) = rest.strip_prefix(&SCHEMA_MARK) {
+            wire.schema = Some(take(schema)?.0);
+        }
         if let Ok(welcome) = &answer {
             check_protocol_name(&welcome.protocol)?;
         }
@@ -189,6 +206,8 @@ fn is_unnamed(protocol: &str) -> bool {
 const MAGIC: [u8; 4] = *b"PMRK";
 /// The first bytes of a peer that does not run Raft. The name of its protocol follows the public fields.
 const MAGIC_WITH_PROTOCOL: [u8; 4] = *b"PMRP";
+/// The bytes between a node's answer and its schema.
+const SCHEMA_MARK: [u8; 4] = *b"PMSC";
 const FRAME_BYTES: usize = 64 << 10;
 /// The advice for a peer or a client that is too old.
 const UPGRADE_PATH: &str = "upgrade all nodes and clients to release f92a1dbb first, and then to this one";

@@ -44,6 +44,13 @@ pub trait Network<S: Service>: Send {
         Some(Ping::default())
     }
 
+    /// Returns whether a peer is up and has a [version](crate::replicated::Upgrade) of the state machine. By default
+    /// all peers count as such. One that lacks it cannot follow the log after the migration, until it is upgraded.
+    fn has_version(&self, node: NodeId, version: u32) -> bool {
+        let _ = (node, version);
+        true
+    }
+
     /// Returns the peers with slow links, and the time for which those have delayed messages since the last call.
     #[doc(hidden)]
     fn take_delay(&mut self) -> Option<(BTreeSet<NodeId>, Duration)> {

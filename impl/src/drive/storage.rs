@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// The durable state of a node. Its records are decoded only at recovery, so the identity can decide their type.
 pub struct Storage {
     pub(super) identity: Identity,
-    directory: PathBuf,
+    pub(super) directory: PathBuf,
     /// The encoded records of the checkpoint.
     checkpoint: Option<Vec<u8>>,
     /// The start of the later frames, if there are any. They stay on the disk until they are decoded.
@@ -238,6 +238,13 @@ fn decode_header(checkpoint: &[u8]) -> Result<(Identity, &[u8]), String> {
     };
     let ((cluster, node, founders), rest) = postcard::take_from_bytes(rest).map_err(foreign)?;
     Ok((Identity { cluster, node, founders, protocol }, rest))
+}
+
+impl ClusterId {
+    /// Returns an ID for a new cluster. Draw it once, and give it to all members.
+    pub fn random() -> Self {
+        Self(fastrand::u32(..))
+    }
 }
 
 impl fmt::Display for ClusterId {

@@ -3,6 +3,7 @@
 use super::admission::Admission;
 use super::host::Listener;
 use super::progress::{Receipt, Transfers};
+use super::versions::{PeerVersion, Versions};
 use super::wire::{Reader, Wire};
 use super::{Backoff, Bug, ClusterId, Error, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
 use crate::replicated::Service;
@@ -65,6 +66,7 @@ pub(super) struct Shared {
     pub(super) peers: Mutex<Vec<String>>,
     pub(super) heard: Mutex<BTreeMap<NodeId, Heard>>,
     pub(super) admission: Arc<Admission>,
+    pub(super) versions: Arc<Versions>,
     pub(super) transfers: Mutex<Transfers>,
     incarnation: OnceLock<u64>,
 }
@@ -152,6 +154,7 @@ impl<S: Service> Tcp<S> {
             peers: Mutex::default(),
             heard: Mutex::default(),
             admission: handle.admission.clone(),
+            versions: handle.versions.clone(),
             transfers: Mutex::default(),
             incarnation: OnceLock::new(),
         });
@@ -226,6 +229,10 @@ impl<S: Service> Network<S> for Tcp<S> {
         self.shared.heard.lock().get(&node).filter(|heard| heard.at.elapsed() < DOWN).map(|heard| heard.ping)
     }
 
+    fn has_version(&self, node: NodeId, version: u32) -> bool {
+        self.shared.versions.has_version(node, version)
+    }
+
     fn take_delay(&mut self) -> Option<(BTreeSet<NodeId>, Duration)> {
         self.shared.transfers.lock().take_delay()
     }
@@ -269,7 +276,7 @@ async fn keep_connected<M: Part>(
     while !frames.is_closed() {
         let error = match connect(&shared, to, &address).await {
             Err(error) => error,
-            Ok(Wire { reader, mut writer, .. }) => {
+            Ok((Wire { reader, mut writer, .. }, version)) => {
                 tracing::info!("connected");
                 (backoff, logged) = Default::default();
                 let has_progress = writer.has_progress.clone();
@@ -279,6 +286,7 @@ async fn keep_connected<M: Part>(
                     result = read_receipts(reader, &shared, to, &marker, &has_progress) => result,
                 };
                 *marker.lock() = Marker::Disconnected;
+                drop(version);
                 let Err(error) = result else { return };
                 mutate!(shared.options, NoReconnect => return);
                 error
@@ -294,12 +302,14 @@ async fn keep_connected<M: Part>(
     }
 }
 
-async fn connect(shared: &Shared, to: NodeId, address: &str) -> io::Result<Wire> {
+async fn connect(shared: &Shared, to: NodeId, address: &str) -> io::Result<(Wire, Arc<PeerVersion>)> {
     let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
     let peer = Peer { from: shared.node, to, address: own, incarnation: shared.incarnation.get().copied() };
     let mut hello = Hello::new(Some(shared.cluster), Some(peer)).with_protocol(&shared.protocol);
     hello.credentials = Some(Box::new(shared.admission.credentials(to).await?));
-    Ok(hello.connect(address, shared.options.tls.as_ref()).await?.0)
+    let (mut wire, _) = hello.connect(address, shared.options.tls.as_ref()).await?;
+    let version = shared.versions.connect(to, wire.schema.take().as_deref())?;
+    Ok((wire, version))
 }
 
 /// Reads a peer's receipts until the connection fails.

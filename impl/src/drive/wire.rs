@@ -2,6 +2,7 @@
 
 use super::Tls;
 use super::host::{self, Stream};
+use crate::replicated::Schema;
 use bytes::BytesMut;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -22,6 +23,8 @@ pub(super) struct Wire {
     pub(super) writer: Writer,
     /// The expiry of the node's certificate, for the side that has connected.
     pub(super) expiry: Option<SystemTime>,
+    /// The node's schema, for the side that has connected. The store has none, nor has a release without schemas.
+    pub(super) schema: Option<Box<Schema>>,
 }
 
 pub(super) struct Reader {
@@ -46,6 +49,7 @@ impl Wire {
             reader: Reader { stream: read, buffer: BytesMut::new(), codec },
             writer: Writer { stream: write, buffer: Vec::new(), has_progress: Arc::default() },
             expiry: None,
+            schema: None,
         }
     }
 

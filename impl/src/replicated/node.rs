@@ -2,9 +2,10 @@
 
 use super::change::role_in;
 use super::members::{Members, Role};
+use super::upgrade::migration_by;
 use super::{
-    AdminError, Change, Config, Fingerprint, Operation, Peers, Prepared, Proposal, ReplicatedLog, Response, Server,
-    Service, StateMachine, Status, Task, nested,
+    AdminError, Change, Config, Fingerprint, Operation, Peers, Prepared, Proposal, ReplicatedLog, Response, Schema,
+    Server, Service, StateMachine, Status, Task, VersionList, nested,
 };
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
@@ -164,6 +165,22 @@ impl<L: ReplicatedLog<Entry<S::Command>>, S: StateMachine + Default> Service for
         self.server.fingerprint()
     }
 
+    fn schema() -> Option<Schema> {
+        Some(Schema::of_node::<S>())
+    }
+
+    fn check_snapshot(config: &Self::Config, records: &[L::Record]) -> Result<(), String> {
+        Inner::<L, S>::check_snapshot(config, records)
+    }
+
+    fn version_of_state(&self) -> u32 {
+        self.server.version_of_state()
+    }
+
+    fn migration_by(&self, command: &S::Command) -> Option<u32> {
+        migration_by(self.machine(), command)
+    }
+
     fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<L::Timer> {
         self.server.postpone_timeouts(slow_peers, delay)
     }
@@ -315,6 +332,7 @@ impl<S: StateMachine> StateMachine for State<S> {
     type Output = Option<S::Output>;
 
     const CLONES_CHEAPLY: bool = S::CLONES_CHEAPLY;
+    const LATEST_VERSION: u32 = S::LATEST_VERSION;
 
     fn apply(&mut self, EntryCommand(command): &Self::Command) -> Self::Output {
         match command {
@@ -336,6 +354,29 @@ impl<S: StateMachine> StateMachine for State<S> {
 
     fn is_query(&self, EntryCommand(command): &Self::Command) -> bool {
         matches!(command, Command::Apply(command) if self.machine.is_query(command))
+    }
+
+    fn list_versions(list: &mut impl VersionList) {
+        S::list_versions(list);
+    }
+
+    fn version_of_state(&self) -> u32 {
+        self.machine.version_of_state()
+    }
+
+    fn version_of_command(EntryCommand(command): &Self::Command) -> u32 {
+        if let Command::Apply(command) = command { S::version_of_command(command) } else { 1 }
+    }
+
+    fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
+        let Self { version, members, machine } = self;
+        machine.encode_state(postcard::to_extend(&(version, members), buffer).expect("members can be serialised"))
+    }
+
+    fn decode_state(machine_version: u32, bytes: &[u8]) -> postcard::Result<(Self, &[u8])> {
+        let ((version, members), rest) = postcard::take_from_bytes(bytes)?;
+        let (machine, rest) = S::decode_state(machine_version, rest)?;
+        Ok((Self { version, members, machine }, rest))
     }
 }
 
@@ -401,6 +442,6 @@ mod tests {
             state.apply(command);
         }
         assert_eq!(postcard::to_allocvec(&commands).unwrap(), b"\x00\x07\x01\x00\x01\x04\x03a:1\x01\x00");
-        assert_eq!(postcard::to_allocvec(&state).unwrap(), b"\x01\x01\x04\x03a:1\x01\x00\x07");
+        assert_eq!(state.encode_state(Vec::new()), b"\x01\x01\x04\x03a:1\x01\x00\x07");
     }
 }

@@ -7,9 +7,10 @@ mod change;
 pub use background::Prepared;
 
 use super::nested::{self, Names};
+use super::upgrade::migration_by;
 use super::{
-    Batch, Bytes, Fingerprint, Operation, Proposal, ReplicatedLog, Reply, Request, Service, StateMachine, Status, Task,
-    discard,
+    Batch, Bytes, Fingerprint, Operation, Proposal, ReplicatedLog, Reply, Request, Schema, Service, StateMachine,
+    Status, Task, discard, snapshot,
 };
 use background::Snapshots;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Time, Wait};
@@ -103,7 +104,8 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Core for Server
     type Timer = L::Timer;
 
     /// # Panics
-    /// If the configuration of the log is invalid, or is that of another node.
+    /// If the configuration of the log is invalid, or is that of another node. Also if the versions of an
+    /// [`Upgrade`](super::Upgrade) do not fit together, or the snapshot is of another state machine.
     fn recover(config: &Self::Config, records: &[Self::Record]) -> (Self, Effects<Self>) {
         Self::recover_with(config, records, None)
     }
@@ -171,16 +173,17 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
     }
 
     fn checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Vec<Self::Record> {
-        let index = self.applied;
-        let snapshot = self.snapshot();
-        self.compact_in_memory(now, snapshot.clone(), effects);
-        self.log.checkpoint(index, snapshot)
+        self.checkpoint_with_snapshot(now, effects).0
     }
 
     fn begin_checkpoint(&mut self, now: Time, effects: &mut Effects<Self>) -> Task<Vec<Self::Record>> {
         self.checkpoint_task(now, effects).unwrap_or_else(|| {
-            let records = self.checkpoint(now, effects);
-            Box::new(|| records)
+            let (records, snapshot) = self.checkpoint_with_snapshot(now, effects);
+            Box::new(move || {
+                // The checkpoint replaces the log, and some serde attributes make only some states unreadable.
+                read_back::<S>(&snapshot);
+                records
+            })
         })
     }
 
@@ -210,6 +213,27 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Service for Ser
 
     fn fingerprint(&self) -> Option<Fingerprint> {
         self.log.fingerprint()
+    }
+
+    fn schema() -> Option<Schema> {
+        Some(Schema::of::<S>())
+    }
+
+    fn check_snapshot(config: &Self::Config, records: &[Self::Record]) -> Result<(), String> {
+        let (mut log, _) = L::recover(&config.log, records);
+        let Some((1.., snapshot)) = log.snapshot_storage().map(|storage| storage.current()) else { return Ok(()) };
+        match snapshot::decode::<S>(snapshot)? {
+            (_, []) => Ok(()),
+            _ => Err("the snapshot is not of this state machine: bytes follow the state".to_owned()),
+        }
+    }
+
+    fn version_of_state(&self) -> u32 {
+        self.machine.version_of_state()
+    }
+
+    fn migration_by(&self, command: &S::Command) -> Option<u32> {
+        migration_by(&self.machine, command)
     }
 
     /// A follower waits for its leader. A leader, and a node without one, wait for the voters.
@@ -285,6 +309,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         records: &[L::Record],
         decoded: Option<(u64, S)>,
     ) -> (Self, Effects<Self>) {
+        if const { S::LATEST_VERSION > 1 } {
+            Schema::of::<S>().validate().unwrap_or_else(|problem| panic!("{problem}"));
+        }
         let (mut log, effects) = L::recover(&config.log, records);
         // Two servers with one identifier would answer their clients with the results of each other's operations.
         if let Some(other) = log.node_id().filter(|id| *id != config.id) {
@@ -352,11 +379,18 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
         }
     }
 
+    fn checkpoint_with_snapshot(&mut self, now: Time, effects: &mut Effects<Self>) -> (Vec<L::Record>, Bytes) {
+        let index = self.applied;
+        let snapshot = self.snapshot();
+        self.compact_in_memory(now, snapshot.clone(), effects);
+        (self.log.checkpoint(index, snapshot.clone()), snapshot)
+    }
+
     fn snapshot(&mut self) -> Bytes {
         self.saved = self.applied;
         // A buffer that grows is copied several times, while the node takes no other step.
         let buffer = Vec::with_capacity(self.snapshot_bytes.map_or(0, |bytes| bytes + bytes / 4));
-        let snapshot = postcard::to_extend(&self.machine, buffer).expect("a state machine can be serialised");
+        let snapshot = snapshot::encode_into(&self.machine, buffer);
         if self.snapshot_bytes.replace(snapshot.len()).is_none() {
             read_back::<S>(&snapshot);
         }
@@ -457,9 +491,9 @@ impl<L: ReplicatedLog<ProposalOf<S>>, S: StateMachine + Default> Server<L, S> {
 }
 
 fn decode<S: StateMachine>(snapshot: &[u8]) -> S {
-    postcard::from_bytes(snapshot).expect("the snapshot is of this state machine")
+    snapshot::decode(snapshot).unwrap_or_else(|problem| panic!("{problem}")).0
 }
 
 fn read_back<S: StateMachine>(snapshot: &[u8]) {
-    postcard::from_bytes::<S>(snapshot).expect("postcard can read the state machine: see `StateMachine`");
+    snapshot::decode::<S>(snapshot).expect("postcard can read the state machine: see `StateMachine`");
 }

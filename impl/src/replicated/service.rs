@@ -1,6 +1,6 @@
 //! The interface between a replicated service and its driver.
 
-use super::{Fingerprint, Operation, Prepared, Response, Status};
+use super::{Fingerprint, Operation, Prepared, Response, Schema, Status};
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -165,6 +165,34 @@ pub trait Service:
     /// Returns the settings that must fit those of the peers. The driver asks once, and refuses peers that do not fit.
     /// A service that contains a [`Server`](super::Server) should return the server's.
     fn fingerprint(&self) -> Option<Fingerprint> {
+        None
+    }
+
+    /// Returns the description of its state machine's types. The driver then refuses a directory, a peer or a client
+    /// whose types do not fit. A service that contains a [`Server`](super::Server) should return the server's, and
+    /// pass the next three methods on too. By default nothing is compared.
+    fn schema() -> Option<Schema> {
+        None
+    }
+
+    /// Checks the snapshot in a node's records. The driver calls it before a recovery if the schema has changed.
+    ///
+    /// # Errors
+    /// The reason why the state machine cannot read the snapshot.
+    fn check_snapshot(config: &Self::Config, records: &[Self::Record]) -> Result<(), String> {
+        let _ = (config, records);
+        Ok(())
+    }
+
+    /// Returns the [version](super::Upgrade) of its state. The driver sends nothing to a peer that lacks it.
+    fn version_of_state(&self) -> u32 {
+        1
+    }
+
+    /// Returns the version to which a command would migrate the state, if it would. A leader's driver answers *busy*
+    /// until all members have that version.
+    fn migration_by(&self, command: &Self::Command) -> Option<u32> {
+        let _ = command;
         None
     }
 

@@ -4,7 +4,7 @@
 //! A client that gets no answer does not know whether its command has taken effect. It asks again, with the same
 //! number. The state machine then returns the answer that it gave before.
 
-use super::{StateMachine, size};
+use super::{StateMachine, VersionList, size};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -181,6 +181,7 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
     type Output = SessionOutput<S::Output>;
 
     const CLONES_CHEAPLY: bool = S::CLONES_CHEAPLY;
+    const LATEST_VERSION: u32 = S::LATEST_VERSION;
 
     fn apply(&mut self, command: &Self::Command) -> Self::Output {
         self.applied += 1;
@@ -198,6 +199,31 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
 
     fn is_query(&self, command: &Self::Command) -> bool {
         command.inner().is_some_and(|command| self.machine.is_query(command))
+    }
+
+    fn list_versions(list: &mut impl VersionList) {
+        list.add_sessions();
+        S::list_versions(list);
+    }
+
+    fn version_of_state(&self) -> u32 {
+        self.machine.version_of_state()
+    }
+
+    fn version_of_command(command: &Self::Command) -> u32 {
+        command.inner().map_or(1, S::version_of_command)
+    }
+
+    fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
+        let Self { machine, open, by_use, applied, bytes } = self;
+        let sessions = (open, by_use, applied, bytes);
+        postcard::to_extend(&sessions, machine.encode_state(buffer)).expect("outputs can be serialised")
+    }
+
+    fn decode_state(version: u32, state: &[u8]) -> postcard::Result<(Self, &[u8])> {
+        let (machine, rest) = S::decode_state(version, state)?;
+        let ((open, by_use, applied, bytes), rest) = postcard::take_from_bytes(rest)?;
+        Ok((Self { machine, open, by_use, applied, bytes }, rest))
     }
 }
 

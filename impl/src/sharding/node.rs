@@ -3,7 +3,7 @@
 use super::{Call, Config, Key, Message, Phase, Publish, Published, Record, Router, RouterConfig, Shard, View, Views};
 use crate::replicated::nested::{Names, pass_on_as};
 use crate::replicated::{
-    self, Fingerprint, Operation, Proposal, ReplicatedLog, Response, Server, Service, StateMachine, Status,
+    self, Fingerprint, Operation, Proposal, ReplicatedLog, Response, Schema, Server, Service, StateMachine, Status,
 };
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use serde::{Deserialize, Serialize};
@@ -189,6 +189,10 @@ impl<L: ReplicatedLog<Proposal<Publish>>, S: StateMachine + Default> Service for
 
     fn fingerprint(&self) -> Option<Fingerprint> {
         self.views.fingerprint()
+    }
+
+    fn schema() -> Option<Schema> {
+        Some(Schema::of_sharded_node::<S, Self::Command, Self::Output>())
     }
 
     fn postpone_timeouts(&mut self, slow_peers: &BTreeSet<NodeId>, delay: Duration) -> Vec<Self::Timer> {

@@ -14,12 +14,14 @@ pub(super) enum Name {
     Peers,
     Progress,
     Origin,
+    Schema,
     Mark(Mark),
     TemporarySegment,
     TemporarySnapshot,
     TemporaryPeers,
     TemporaryProgress,
     TemporaryOrigin,
+    TemporarySchema,
 }
 
 /// The name of the empty file that records how far the log has come.
@@ -42,7 +44,7 @@ impl Name {
         let segment = text.strip_suffix(".wal").and_then(|number| number.parse().ok()).map(Self::Segment);
         let free = text.strip_suffix(".wal.free").and_then(|number| number.parse().ok()).map(Self::Free);
         let mark = text.strip_suffix(".mark").and_then(Mark::parse).map(Self::Mark);
-        let fixed = [Self::Snapshot, Self::Peers, Self::Progress, Self::Origin];
+        let fixed = [Self::Snapshot, Self::Peers, Self::Progress, Self::Origin, Self::Schema];
         let others = fixed.into_iter().chain(fixed.map(Self::temporary)).chain([Self::TemporarySegment]);
         segment.into_iter().chain(free).chain(mark).chain(others).find(|name| name.to_string() == text)
     }
@@ -69,6 +71,7 @@ impl Name {
             Self::Peers | Self::TemporaryPeers => Self::TemporaryPeers,
             Self::Progress | Self::TemporaryProgress => Self::TemporaryProgress,
             Self::Origin | Self::TemporaryOrigin => Self::TemporaryOrigin,
+            Self::Schema | Self::TemporarySchema => Self::TemporarySchema,
         }
     }
 
@@ -79,6 +82,7 @@ impl Name {
             Self::Peers | Self::TemporaryPeers => *b"PMWALPRS",
             Self::Progress | Self::TemporaryProgress => *b"PMWALPRG",
             Self::Origin | Self::TemporaryOrigin => *b"PMWALORG",
+            Self::Schema | Self::TemporarySchema => *b"PMWALSCH",
             Self::Mark(_) => unreachable!("a mark is empty"),
         }
     }
@@ -105,6 +109,8 @@ impl fmt::Display for Name {
             Self::TemporaryProgress => f.write_str("progress.wal.tmp"),
             Self::Origin => f.write_str("origin.wal"),
             Self::TemporaryOrigin => f.write_str("origin.wal.tmp"),
+            Self::Schema => f.write_str("schema.wal"),
+            Self::TemporarySchema => f.write_str("schema.wal.tmp"),
             Self::Mark(Mark { opens, start, end }) => write!(f, "{opens:x}-{start:x}-{end:x}.mark"),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::router::NO_ANSWER;
 use super::{Client, ClientError, ClientOptions, Result, after, call};
-use crate::drive::{Backoff, ClusterId, Connection};
+use crate::drive::{Backoff, ClusterId, Connection, Hello};
 use crate::kv::serve::shards_in;
 use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, ShardsResponse, StatusResponse};
 use crate::replicated::Status;
@@ -220,7 +220,8 @@ async fn ask_all<T: Send + 'static>(
     for (id, address) in addresses {
         let (ClientOptions { tls, attempt_timeout, .. }, call) = (options.clone(), call.clone());
         let ask = async move {
-            Connection::<Call, Outcome>::open_as_operator(&address, tls.as_ref(), cluster).await?.call(call).await
+            let hello = Hello::of_client(cluster, true);
+            Connection::<Call, Outcome>::open_with(hello, &address, tls.as_ref()).await?.call(call).await
         };
         tasks.spawn(async move {
             let status = match timeout(attempt_timeout, ask).await {

@@ -1,7 +1,7 @@
 //! The certificates of the members, as their handshakes show them. So this works with nodes of any version.
 
 use super::Client;
-use crate::drive::Connection;
+use crate::drive::{Connection, Hello};
 use crate::kv::{Call, Outcome};
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
@@ -18,7 +18,8 @@ impl Client {
         let ask = |(id, address): (NodeId, String)| {
             let tls = tls.clone();
             async move {
-                let open = Connection::<Call, Outcome>::open_as_operator(&address, Some(&tls), cluster);
+                let open =
+                    Connection::<Call, Outcome>::open_with(Hello::of_client(cluster, true), &address, Some(&tls));
                 Some((id, timeout(limit, open).await.ok()?.ok()?.certificate_expiry()?))
             }
         };

@@ -11,9 +11,8 @@
 //! to time, and apply their logs up to it during recovery.
 
 use super::{Config, ProposalOf, Server};
-use crate::replicated::{
-    Bytes, Commit, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard, encode_snapshot,
-};
+use crate::replicated::snapshot::encode_snapshot;
+use crate::replicated::{Bytes, Commit, ReplicatedLog, SnapshotStorage, StateMachine, Status, Task, discard};
 use proofmark_core::{Core, Effects, Input, NodeId, Time};
 use std::any::Any;
 use std::collections::BTreeMap;
