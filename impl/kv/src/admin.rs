@@ -58,9 +58,9 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
         Snapshot::Save { from, .. } if from.is_empty() => {
             files::save_snapshot(file, client).await.map_err(|failure| suggest_salvage(failure, client))?
         }
-        Snapshot::Save { from, .. } => {
+        Snapshot::Save { from, accept_missing_shards, .. } => {
             let summary;
-            (summary, report) = files::salvage_snapshot(file, from).await?;
+            (summary, report) = files::salvage_snapshot(file, from, *accept_missing_shards).await?;
             summary
         }
     };

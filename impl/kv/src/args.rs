@@ -227,6 +227,9 @@ pub(crate) enum Snapshot {
         /// shards, repeat this for each surviving node, or name the directory that has their directories
         #[arg(long, value_name = "DIR")]
         from: Vec<PathBuf>,
+        /// With --from: save the file although no directory has a copy of some shards, whose keys are then lost
+        #[arg(long, requires = "from")]
+        accept_missing_shards: bool,
     },
     /// Check a snapshot, and print its revision and its number of keys
     Status {

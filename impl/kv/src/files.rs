@@ -81,7 +81,11 @@ async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 
 /// Creates a snapshot file from the directories of stopped nodes. Returns its revision and its number of keys, and for
 /// a store with shards what it may lack.
-pub(crate) async fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((u64, u64), Option<SalvageReport>)> {
+pub(crate) async fn salvage_snapshot(
+    path: &Path,
+    from: &[PathBuf],
+    accepts_missing_shards: bool,
+) -> Result<((u64, u64), Option<SalvageReport>)> {
     // Reading can take minutes. A wrong path must show before that, and an interruption must leave no file behind.
     drop(temporary_file(path).map_err(failed(path))?);
     let (contents, report) = salvage(from).map_err(|error| match Failure::from(error) {
@@ -90,6 +94,9 @@ pub(crate) async fn salvage_snapshot(path: &Path, from: &[PathBuf]) -> Result<((
         }
         failure => failure,
     })?;
+    if let Some(report) = report.as_ref().filter(|_| !accepts_missing_shards) {
+        crate::salvage::check_whole(report)?;
+    }
     Ok((until_signal(write_snapshot(path, &contents)).await?, report))
 }
 

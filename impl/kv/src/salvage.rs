@@ -1,7 +1,7 @@
 //! The report of `kv snapshot save --from` for a store with shards.
 
 use crate::output::{Format, escape, set_bytes};
-use crate::{Result, note};
+use crate::{Result, note, usage};
 use proofmark_impl::kv::KeyRange;
 use proofmark_impl::kv::shards::{SalvageReport, SalvagedShard};
 use serde_json::{Value, json};
@@ -27,6 +27,22 @@ pub(crate) fn print(report: &SalvageReport, summary: String, mut json: Value, fo
         note(&warning);
     }
     printed
+}
+
+/// Fails if none of the directories has a copy of some shard.
+pub(crate) fn check_whole(report: &SalvageReport) -> Result {
+    let missing = numbers_of(report, MISSING);
+    if missing.is_empty() {
+        return Ok(());
+    }
+    Err(usage(format!(
+        "nothing was saved, since the file would lack all keys of {} of {} shards: {}{}\n  \
+         If they are lost for good, accept that with --accept-missing-shards.",
+        missing.len(),
+        report.shards.len(),
+        list(&missing),
+        remedy(report, &missing)
+    )))
 }
 
 /// Returns the warnings, the gravest last.

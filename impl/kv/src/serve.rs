@@ -85,10 +85,13 @@ pub(crate) struct Serve {
     /// With --init or --cluster: form a new cluster from a snapshot
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     pub(crate) restore: Option<PathBuf>,
-    /// With --restore: skip this many revisions, and end the old cluster's watches as compacted
+    /// With --restore: restore a salvaged snapshot although it lacks shards, whose keys are then lost
+    #[arg(long, requires = "restore")]
+    accept_missing_shards: bool,
+    /// With --restore: skip at least this many revisions; a restore always skips to the microseconds since 1970
     #[arg(long, value_name = "N", requires = "restore", value_parser = value_parser!(u64).range(1..))]
     bump_revision: Option<u64>,
-    /// Accepted as in etcd; --bump-revision always marks the skipped revisions as compacted
+    /// Accepted as in etcd; a restore always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
     /// Shortest time without a leader before an election
@@ -172,6 +175,9 @@ impl Serve {
         let mut backup = restore::read(file, founder, self.cluster.unwrap_or(1))?;
         if let Some(revisions) = self.bump_revision {
             backup.bump_revision(revisions).map_err(usage)?;
+        }
+        if self.accept_missing_shards {
+            backup.accept_missing_shards();
         }
         if founder.is_none() {
             note(&format!("warning: {} is not restored, since that needs --init and a new --data-dir", file.display()));

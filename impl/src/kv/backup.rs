@@ -31,6 +31,7 @@ pub struct Backup {
     /// The number of parts for each of which the quota held: the shards, or 1.
     pub(super) parts: usize,
     missing_shards: Vec<u16>,
+    accepts_missing_shards: bool,
     /// The number of revisions by which the store is ahead of the file.
     pub(super) skipped_revisions: u64,
 }
@@ -92,6 +93,7 @@ impl Backup {
             is_sharded: false,
             parts: 1,
             missing_shards: Vec::new(),
+            accepts_missing_shards: false,
             skipped_revisions: 0,
         })
     }
@@ -147,14 +149,31 @@ impl Backup {
         &self.missing_shards
     }
 
+    /// Allows a restore although the file has [missing shards](Self::missing_shards), whose keys are then lost.
+    pub fn accept_missing_shards(&mut self) {
+        self.accepts_missing_shards = true;
+    }
+
+    /// Fails if the file lacks shards, unless that is accepted.
+    pub(super) fn check_whole(&self) -> Result<(), String> {
+        if self.missing_shards.is_empty() || self.accepts_missing_shards {
+            return Ok(());
+        }
+        Err(format!(
+            "the snapshot lacks all keys of {} of {} shards; restore another one, or accept their loss with \
+             --accept-missing-shards",
+            self.missing_shards.len(),
+            self.parts
+        ))
+    }
+
     /// Returns the number of shards of the store that has saved the file, if it had any.
     pub fn shards(&self) -> Option<usize> {
         self.is_sharded.then_some(self.parts)
     }
 
-    /// Raises the revision, so that a restored cluster does not repeat those that the old one issued after the backup.
-    /// The skipped revisions count as compacted, which ends the watches of the old cluster. Keys keep their revisions.
-    /// All founders must skip the same number.
+    /// Makes a restored cluster skip at least this many revisions. It skips to its first leader's clock in any case, so
+    /// this matters only if that clock is behind. All founders must give the same number.
     ///
     /// # Errors
     /// If the revision would exceed 2⁶¹.

@@ -184,6 +184,11 @@ impl Leases {
         self.grant_id(self.renewals + 1, ttl_ms)
     }
 
+    /// Makes later grants and renewals get numbers above this one.
+    pub(super) fn skip_to(&mut self, number: u64) {
+        self.renewals = self.renewals.max(number);
+    }
+
     pub(super) fn grant_id(&mut self, id: u64, ttl_ms: u64) -> Result<LeaseResponse, Rejection> {
         if self.by_id.get(&id).is_some() {
             return Err(Rejection::LeaseExists(id));

@@ -23,7 +23,7 @@ use crate::replicated::{
     Sessions, Status, Task, nested,
 };
 use clock::QuorumClock;
-pub(super) use floor::WallClock;
+pub(super) use floor::{WallClock, clock};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -303,7 +303,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
-            Request::Lock(request) if let Some(refusal) = self.refuse_before_floor(id, request) => refusal,
+            _ if self.store().tail.awaits_floor => self.refuse_before_floor(id),
             _ => {
                 mutate!(self, AckBeforeQuorum => id = self.acknowledge_early(id, &call.request, effects));
                 mutate!(self, GrantsBeforeQuorum => id = self.grant_early(id, &call.request, effects));

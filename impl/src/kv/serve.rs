@@ -328,9 +328,11 @@ impl ServeOptions {
     fn check_owner(&self, Identity { cluster, node, .. }: &Identity) -> Result<(), String> {
         let fits = match &self.start {
             Start::New => true,
-            // Directories that were restored by `d6af6282` or before it have the file's checksum as the fingerprint.
-            Start::Restore(backup) if *cluster == self.cluster_of_founders(backup.checksum) => true,
-            _ => *cluster == self.cluster(),
+            Start::Restore(backup) => {
+                let earlier = restore::stored_fingerprints(backup).map(|stored| self.cluster_of_founders(stored));
+                *cluster == self.cluster() || earlier.contains(cluster)
+            }
+            Start::Join(joined) => cluster == joined,
         };
         if *node == self.id && fits {
             return Ok(());

@@ -1,5 +1,6 @@
 //! The state machine of the store.
 
+mod floor;
 mod invariants;
 #[cfg(test)]
 mod tests;
@@ -33,7 +34,7 @@ use std::sync::Arc;
 pub struct Store {
     /// The number of commands that have changed keys.
     ///
-    /// Invariant: a command adds at most 1.
+    /// Invariant: a command adds at most 1, except for the one that sets the floor of a restored store.
     pub(super) changes: u64,
     /// Invariant: no key was modified after the current revision.
     pub(super) keys: Keyspace,
@@ -90,7 +91,7 @@ pub enum Command {
         /// The first members. They count only if the store has none.
         founders: Arc<BTreeMap<NodeId, String>>,
         /// A random number. The first one identifies the cluster. In a restored cluster, it is the leader's clock in
-        /// microseconds since 1970, and also the floor of the sequencers.
+        /// microseconds since 1970, and also the floor of the sequencers and of the revisions.
         incarnation: u64,
         /// The limits from now on.
         limits: Limits,
@@ -136,7 +137,11 @@ impl StateMachine for Store {
     const CLONES_CHEAPLY: bool = true;
 
     fn apply(&mut self, command: &Command) -> Outcome {
-        let before = self.checks_invariants().then(|| Totals { revision: self.revision(), size: self.size() });
+        let before = self.checks_invariants().then(|| Totals {
+            revision: self.revision(),
+            size: self.size(),
+            awaits_floor: self.awaits_revision_floor(),
+        });
         let outcome = self.dispatch(command);
         if let Some(before) = before {
             self.check_step(before);
@@ -197,6 +202,7 @@ impl Store {
                 if std::mem::take(&mut self.tail.awaits_floor) {
                     self.tail.locks.set_floor(*incarnation);
                 }
+                self.set_revision_floor(*incarnation);
                 self.limits = *limits;
                 if self.members.0.is_empty() {
                     for (id, address) in founders.iter() {

@@ -4,9 +4,10 @@ use crate::locks::service::Locks;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
+use std::fmt;
 
-/// The state of the cluster apart from its keys, leases and members. The store of a shard has none of it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The state of the cluster apart from its keys, leases and members. The store of a shard has only the last field.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Tail {
     pub(super) incarnation: Option<u64>,
     pub(super) locks: Locks,
@@ -16,6 +17,9 @@ pub(super) struct Tail {
     ///
     /// Invariant: while it is set, the lock service has no session.
     pub(super) awaits_floor: bool,
+    /// Whether the store is restored, and no leader has set the floor of its revisions yet. A store that release
+    /// `f92a1dbb` or an earlier one has restored gets no such floor, since its log must give the same revisions again.
+    pub(super) awaits_revision_floor: bool,
 }
 
 /// The order of the variants is part of the format of snapshots.
@@ -30,11 +34,29 @@ enum Encoded<L, U> {
     Whole(Option<u64>, L, U),
     /// The flag gives that release the same permission. It is written as true, and ignored when it is read.
     AwaitsFloor(Option<u64>, L, U, bool),
+    /// The flag is `awaits_floor`. Programs that would not skip the revisions cannot read this, so they cannot diverge.
+    AwaitsRevisionFloor(Option<u64>, L, U, bool),
+}
+
+/// Saved counterexamples compare states by this text, so it has the last field only while that is set.
+impl fmt::Debug for Tail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor } = self;
+        let mut fields = f.debug_struct("Tail");
+        fields.field("incarnation", incarnation).field("locks", locks).field("urls", urls);
+        fields.field("awaits_floor", awaits_floor);
+        if *awaits_revision_floor {
+            fields.field("awaits_revision_floor", awaits_revision_floor);
+        }
+        fields.finish()
+    }
 }
 
 impl Serialize for Tail {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let encoded = if self.awaits_floor {
+        let encoded = if self.awaits_revision_floor {
+            Encoded::AwaitsRevisionFloor(self.incarnation, &self.locks, &self.urls, self.awaits_floor)
+        } else if self.awaits_floor {
             Encoded::AwaitsFloor(self.incarnation, &self.locks, &self.urls, true)
         } else if self.incarnation.is_none() && self.locks.is_unused() && self.urls.is_empty() {
             Encoded::Empty
@@ -51,8 +73,13 @@ impl<'de> Deserialize<'de> for Tail {
             Encoded::Empty => Self::default(),
             Encoded::Incarnation(incarnation) => Self { incarnation: Some(incarnation), ..Self::default() },
             Encoded::WithLocks(incarnation, locks) => Self { incarnation, locks, ..Self::default() },
-            Encoded::Whole(incarnation, locks, urls) => Self { incarnation, locks, urls, awaits_floor: false },
-            Encoded::AwaitsFloor(incarnation, locks, urls, _) => Self { incarnation, locks, urls, awaits_floor: true },
+            Encoded::Whole(incarnation, locks, urls) => Self { incarnation, locks, urls, ..Self::default() },
+            Encoded::AwaitsFloor(incarnation, locks, urls, _) => {
+                Self { incarnation, locks, urls, awaits_floor: true, awaits_revision_floor: false }
+            }
+            Encoded::AwaitsRevisionFloor(incarnation, locks, urls, awaits_floor) => {
+                Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor: true }
+            }
         })
     }
 }

@@ -151,8 +151,9 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     assert_has(&shell.run(&format!("{} --data-dir new --init", commands[2]), 2).await, "the same peers and snapshot");
     let client = Client::new(&addresses[..2], patient());
     let all = client.range(KeyRange::prefix("").into()).await.unwrap();
-    assert!(all.revision >= before);
-    assert_eq!(all.kvs.iter().map(|kv| kv.version).sum::<u64>(), all.revision - 1);
+    let saved = all.kvs.iter().map(|kv| kv.mod_revision).max().unwrap();
+    assert!(saved >= before && all.revision > last.revision);
+    assert_eq!(all.kvs.iter().map(|kv| kv.version).sum::<u64>(), saved - 1);
     assert_eq!(client.compare_and_set("end", None, "").await, Ok(true));
 }
 

@@ -67,14 +67,20 @@ async fn each_restore_issues_greater_sequencers_than_all_clusters_before_it() {
 }
 
 #[tokio::test]
-async fn later_leaders_keep_the_floor() {
+async fn later_leaders_keep_the_floors() {
     let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
     for_each_kind(async |kind| {
         let mut cluster = restore(&backup, kind, 3);
         let first = sequencer(&cluster).await;
-        let leader = cluster.leader().await;
-        cluster.node(leader).stop().await;
-        assert_eq!(sequencer(&cluster).await, first + 1, "{kind:?}");
+        let mut revision = cluster.client.put("key", "").await.unwrap();
+        // Each node is down once, so each log and the key's shard change their leaders.
+        for (id, next) in (1..=3).zip(first + 1..) {
+            cluster.node(id).stop().await;
+            revision += 1;
+            assert_eq!(cluster.client.put("key", "").await, Ok(revision), "{kind:?}");
+            assert_eq!(sequencer(&cluster).await, next, "{kind:?}");
+            cluster.node(id).resume();
+        }
     })
     .await;
 }
@@ -110,25 +116,51 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
 }
 
 #[tokio::test]
-async fn a_bumped_revision_ends_old_watches_and_fails_old_comparisons() {
+async fn each_restore_ends_the_watches_and_fails_the_comparisons_of_all_clusters_before_it() {
     let old = Cluster::start(Protocol::Raft, 1, |_| {});
     let saved = old.client.put("key", "saved").await.unwrap();
-    let mut backup = save(&old).await;
-    let seen = old.client.put("key", "lost").await.unwrap();
-    assert_has(&backup.bump_revision(u64::MAX).unwrap_err(), "can skip at most");
-    backup.bump_revision(1_000).unwrap();
+    let backup = save(&old).await;
+    let lost = old.client.put("key", "lost").await.unwrap();
     for_each_kind(async |kind| {
-        let Cluster { client, .. } = &restore(&backup, kind, 1);
-        assert_eq!(client.get("key").await.unwrap().unwrap().mod_revision, saved);
-        let next = client.put("key", "new").await.unwrap();
-        assert_eq!(next, saved + 1_001);
-        let resumed = client.watch(KeyRange::key("key"), seen + 1).next().await;
-        assert_eq!(resumed.unwrap_err(), Rejection::Compacted { oldest: next }.into(), "{kind:?}");
-        assert_eq!(client.watch(KeyRange::key("key"), next).next().await.unwrap()[0].kv().value, "new");
-        let compare = Compare { key: "key".into(), result: CompareResult::Equal, target: CompareTarget::Mod(seen) };
-        assert!(!client.txn(TxnRequest { compare: vec![compare], ..TxnRequest::default() }).await.unwrap().succeeded);
+        let (mut seen, mut file) = (lost, backup.clone());
+        // The first two rounds restore the same file, and the third one a snapshot of a restored cluster.
+        for round in 0..3 {
+            let cluster = restore(&file, kind, 1);
+            let client = &cluster.client;
+            let resumed = client.watch(KeyRange::key("key"), seen + 1).next().await.unwrap_err();
+            assert_eq!(client.get("key").await.unwrap().unwrap().mod_revision, saved);
+            if round == 1 {
+                file = save(&cluster).await;
+            }
+            let next = client.put("key", "new").await.unwrap();
+            assert!(seen < next && next < 1 << 53, "{kind:?}: {next} after {seen}");
+            assert_eq!(resumed, Rejection::Compacted { oldest: next }.into(), "{kind:?}");
+            assert_eq!(client.watch(KeyRange::key("key"), next).next().await.unwrap()[0].kv().value, "new");
+            for (revision, holds) in [(seen, false), (next, true)] {
+                let target = CompareTarget::Mod(revision);
+                let compare = vec![Compare { key: "key".into(), result: CompareResult::Equal, target }];
+                assert_eq!(client.txn(TxnRequest { compare, ..TxnRequest::default() }).await.unwrap().succeeded, holds);
+            }
+            seen = next;
+        }
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_restore_repeats_no_lease_and_skips_at_least_the_revisions_that_are_asked_for() {
+    let old = Cluster::start(Protocol::Raft, 1, |_| {});
+    let mut backup = save(&old).await;
+    let grant = async |cluster: &Cluster| cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
+    let mut leases = vec![grant(&old).await];
+    for _ in 0..2 {
+        leases.push(grant(&restore(&backup, (Protocol::Raft, None), 1)).await);
+    }
+    assert!(leases.is_sorted_by(|earlier, later| earlier < later), "{leases:?}");
+
+    assert_has(&backup.bump_revision(u64::MAX).unwrap_err(), "can skip at most");
+    backup.bump_revision(1 << 52).unwrap();
+    assert!(restore(&backup, (Protocol::Raft, None), 1).client.put("key", "").await.unwrap() > 1 << 52);
 }
 
 #[tokio::test]
@@ -148,19 +180,24 @@ async fn founders_that_would_begin_in_different_states_form_different_clusters()
         client.cluster_id().unwrap()
     };
 
-    // Commit `d6af6282` continues the file's checksum over the addresses. Its directories still start with the file.
-    let by_checksum = ClusterId(crc32fast::hash(&[&file[..file.len() - 4], format!("1={at},").as_bytes()].concat()));
-    let disk = Arc::new(SimulatedDisk::new(0));
-    let mut wal = options.wal.clone();
-    wal.file_system = disk.clone();
-    let founders = options.network.addresses.clone();
-    let identity = Identity { cluster: by_checksum, node: NodeId(1), founders, protocol: "raft".to_owned() };
-    Storage::create::<u8>(&options.directory, wal, &identity, &[]).unwrap();
-    assert_eq!(cluster_of(0, disk.after_power_loss()).await, by_checksum);
+    // Commit `d6af6282` continues the file's checksum over the addresses, and `f92a1dbb` first over the number of
+    // skipped revisions. Their directories still start with the file, but their founders begin without a floor.
+    let earlier = [&[][..], &[0; 8]].map(|skipped| {
+        ClusterId(crc32fast::hash(&[&file[..file.len() - 4], skipped, format!("1={at},").as_bytes()].concat()))
+    });
+    for cluster in earlier {
+        let disk = Arc::new(SimulatedDisk::new(0));
+        let mut wal = options.wal.clone();
+        wal.file_system = disk.clone();
+        let founders = options.network.addresses.clone();
+        let identity = Identity { cluster, node: NodeId(1), founders, protocol: "raft".to_owned() };
+        Storage::create::<u8>(&options.directory, wal, &identity, &[]).unwrap();
+        assert_eq!(cluster_of(0, disk.after_power_loss()).await, cluster);
+    }
 
     let plain = cluster_of(0, SimulatedDisk::new(0)).await;
     let bumped = cluster_of(1, SimulatedDisk::new(0)).await;
-    assert!(plain != by_checksum && bumped != by_checksum && bumped != plain);
+    assert!(!earlier.contains(&plain) && !earlier.contains(&bumped) && bumped != plain);
 }
 
 #[tokio::test]
@@ -176,7 +213,6 @@ async fn a_second_restore_into_a_directory_never_replaces_its_data() {
     assert_has(&shell.run(&format!("{alone} --init"), 0).await, "with a snapshot of 1 key");
     let mut node = shell.start(&alone);
     shell.kv("put a later").await;
-    assert_has(&shell.kv("get a --format json").await, r#""mod_revision":1003"#);
     node.stop(Signal::TERM).await;
 
     assert_has(&shell.run(&format!("{alone} --init"), 2).await, "already has data");

@@ -4,7 +4,7 @@
 mod contents;
 
 use crate::cluster::{address, patient, wait_for};
-use crate::process::{Process, Shell};
+use crate::process::{PROGRAM, Process, Shell};
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::drive::Storage;
 use proofmark_impl::kv::{Backup, Client, Entry, KeyRange};
@@ -15,6 +15,7 @@ use rustix::process::Signal;
 use std::fs;
 use std::path::{Path, PathBuf};
 use tokio::net::TcpListener;
+use tokio::process::Command;
 use tokio::task::{JoinSet, LocalSet};
 
 /// The data directories, each with the protocol that it has stored.
@@ -35,6 +36,12 @@ const DIRECTORIES: [(&str, &str); 14] = [
     ("f92a1dbb-raft-restored.tgz", "raft"),
 ];
 
+/// The directories that `--init --restore` has prepared, each with its snapshot file and its protocol.
+const PREPARED: [(&str, &str, &str); 2] = [
+    ("awaits-revision-floor-raft.tgz", "f92a1dbb-raft.snapshot", "raft"),
+    ("awaits-revision-floor-raft-shards-4.tgz", "f92a1dbb-raft-shards-4.snapshot", "raft-shards-4"),
+];
+
 /// The snapshot files, each with the flags that restore it, and the protocol that these select.
 const RESTORES: [(&str, &str, &str); 9] = [
     ("version-1.snapshot", "--restore files/version-1.snapshot", "raft"),
@@ -43,7 +50,11 @@ const RESTORES: [(&str, &str, &str); 9] = [
     ("version-3.snapshot", "--config settings/raft.toml", "raft"),
     ("version-4.snapshot", "--config settings/raft-shards-3.toml", "raft-shards-3"),
     ("version-4-of-records.snapshot", "--restore files/version-4-of-records.snapshot --shards 2", "raft-shards-2"),
-    ("version-4-salvaged.snapshot", "--restore files/version-4-salvaged.snapshot --shards 8", "raft-shards-8"),
+    (
+        "version-4-salvaged.snapshot",
+        "--restore files/version-4-salvaged.snapshot --shards 8 --accept-missing-shards",
+        "raft-shards-8",
+    ),
     ("f92a1dbb-raft.snapshot", "--restore files/f92a1dbb-raft.snapshot --protocol paxos", "paxos"),
     ("f92a1dbb-raft-shards-4.snapshot", "--restore files/f92a1dbb-raft-shards-4.snapshot --shards 4", "raft-shards-4"),
 ];
@@ -53,7 +64,10 @@ const STORED_PEER: &str = "127.0.0.1:27642";
 
 #[tokio::test]
 async fn each_data_directory_opens_whole_and_takes_writes() {
-    assert_lists_all("directories", DIRECTORIES.map(|(name, _)| name));
+    assert_lists_all(
+        "directories",
+        &[&DIRECTORIES.map(|(name, _)| name)[..], &PREPARED.map(|(name, ..)| name)].concat(),
+    );
     // The nodes connect to their stored peer, so the test takes its place.
     let _peer = wait_for(async || TcpListener::bind(STORED_PEER).await.ok()).await;
     run_all(DIRECTORIES.into_iter().map(async |(name, protocol)| {
@@ -74,7 +88,7 @@ async fn each_data_directory_opens_whole_and_takes_writes() {
 
 #[tokio::test]
 async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
-    assert_lists_all("snapshots", RESTORES.map(|(name, ..)| name));
+    assert_lists_all("snapshots", &RESTORES.map(|(name, ..)| name));
     run_all(RESTORES.into_iter().map(async |(name, flags, protocol)| {
         let at = address();
         let shell = Shell::new(std::slice::from_ref(&at));
@@ -84,9 +98,28 @@ async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
         let status = shell.kv(&format!("snapshot status files/{name} --format json")).await;
 
         let mut found: Vec<_> = status.lines().filter(|line| line.starts_with('{')).map(str::to_owned).collect();
+        let started = contents::clock();
         let lines = open_and_continue(&shell, &at, flags, protocol).await;
         found.extend(lines.iter().map(|line| line.replace(&at, "the test's address")));
-        contents::assert_stored(name, &found);
+        contents::assert_restored(name, &found, started);
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn each_prepared_directory_has_its_snapshot_file_and_sets_its_floors() {
+    run_all(PREPARED.into_iter().map(async |(name, file, protocol)| {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        unpack(name, shell.directory.path());
+        copy_folder(&sample("snapshots"), &shell.directory.path().join("files"));
+        let status = shell.kv(&format!("snapshot status files/{file} --format json")).await;
+
+        let started = contents::clock();
+        let lines = open_and_continue(&shell, &at, "", protocol).await;
+        let mut found = vec![status.trim().to_owned()];
+        found.extend(lines.iter().map(|line| line.replace("127.0.0.1:27643", "the test's address")));
+        contents::assert_restored(file, &found, started);
     }))
     .await;
 }
@@ -142,11 +175,16 @@ pub(crate) fn unpack(name: &str, here: &Path) {
     assert!(status.expect("the test needs `tar`").success(), "{name}");
 }
 
-/// Starts a node, and returns its contents and the results of some writes. A second start must find the same keys.
-async fn open_and_continue(shell: &Shell, at: &str, flags: &str, protocol: &str) -> Vec<String> {
-    let start = |flags| shell.start(&format!("serve --id 1 --peers 1={at} --data-dir data {flags}"));
+/// Starts a node, and returns its contents and the results of some writes. A second start must find the same keys. Only
+/// a node with flags for a restore is prepared first.
+async fn open_and_continue(shell: &Shell, at: &str, restore: &str, protocol: &str) -> Vec<String> {
+    let serve = format!("serve --id 1 --peers 1={at} --data-dir data");
+    let start = || shell.start_with(Command::new(PROGRAM), &serve);
     let started = contents::clock();
-    let mut node = start(flags);
+    if !restore.is_empty() {
+        shell.run(&format!("{serve} --init {restore}"), 0).await;
+    }
+    let mut node = start();
     let client = connect(at, &node).await;
     assert_eq!(client.protocol().unwrap(), protocol);
     let mut found = contents::read(&client, at).await;
@@ -154,7 +192,7 @@ async fn open_and_continue(shell: &Shell, at: &str, flags: &str, protocol: &str)
 
     let keys = client.range(KeyRange::prefix("").into()).await.unwrap();
     node.stop(Signal::KILL).await;
-    let node = start("");
+    let node = start();
     assert_eq!(connect(at, &node).await.range(KeyRange::prefix("").into()).await, Ok(keys));
     found
 }
@@ -180,7 +218,7 @@ async fn run_all(cases: impl IntoIterator<Item = impl Future<Output = ()> + 'sta
     assert_eq!(failures, 0, "the messages above name the samples");
 }
 
-fn assert_lists_all<const N: usize>(folder: &str, names: [&str; N]) {
+fn assert_lists_all(folder: &str, names: &[&str]) {
     for entry in fs::read_dir(sample(folder)).unwrap() {
         let name = entry.unwrap().file_name();
         assert!(names.iter().any(|listed| *listed == name), "no test opens {}", name.display());

@@ -232,6 +232,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
         is_sharded: true,
         parts: shards,
         missing_shards,
+        accepts_missing_shards: false,
         skipped_revisions: 0,
     })
 }

@@ -1,4 +1,5 @@
-//! The floor of the sequencers in a restored cluster, which keeps two restores of one file from issuing the same ones.
+//! The floor of the sequencers and revisions in a restored cluster, which keeps it from repeating those of any earlier
+//! cluster, including another restore of the same file.
 //!
 //! Founders must begin in the same state, so the floor cannot be part of the restore. They begin in a state that awaits
 //! it, and the first `Configure` that is committed carries its leader's clock. No message or command is new.
@@ -7,7 +8,6 @@
 mod tests;
 
 use super::{Entry, Node, Reply};
-use crate::locks::service::Request;
 use crate::replicated::ReplicatedLog;
 use proofmark_core::Time;
 use std::time::Duration;
@@ -18,6 +18,11 @@ pub(in crate::kv) trait WallClock {
     fn set_epoch(&mut self, epoch: Duration);
 }
 
+/// Returns the microseconds since 1970 at a node whose own time began at `epoch`.
+pub(in crate::kv) fn clock(epoch: Duration, now: Time) -> u64 {
+    (epoch + (now - Time::default())).as_micros() as u64
+}
+
 impl<L> WallClock for Node<L> {
     fn set_epoch(&mut self, epoch: Duration) {
         self.epoch = epoch;
@@ -25,13 +30,14 @@ impl<L> WallClock for Node<L> {
 }
 
 impl<L: ReplicatedLog<Entry>> Node<L> {
+    /// Returns the time since 1970 at which the node's own time began.
+    pub(in crate::kv) fn epoch(&self) -> Duration {
+        self.epoch
+    }
+
     /// Returns the number for a leader's `Configure`. The election timeout is random, so the number is too.
     pub(super) fn new_incarnation(&self, now: Time) -> u64 {
-        if self.store().tail.awaits_floor {
-            (self.epoch + (now - Time::default())).as_micros() as u64
-        } else {
-            now.as_nanos()
-        }
+        if self.store().tail.awaits_floor { clock(self.epoch, now) } else { now.as_nanos() }
     }
 
     /// Logs a warning if the `Configure` that this leader has proposed cannot use its clock as the floor.
@@ -50,16 +56,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         tracing::warn!(
             "this machine's clock ({clock} microseconds since 1970) {problem}, so the sequencers of locks skip ahead, \
              and continue above {floor}; check the clock, and save a new snapshot now, since another restore of an \
-             older one could issue lower sequencers"
+             older one could issue lower sequencers and revisions"
         );
     }
 
-    /// Keeps the writes of the lock service out of the log until this node has applied the floor. Proposing them after
-    /// the `Configure` would not be enough: Multi-Paxos may choose them, and lose the command before.
-    pub(super) fn refuse_before_floor(&self, id: u64, request: &Request) -> Option<Reply> {
-        if !(self.store().tail.awaits_floor && request.writes()) {
-            return None;
-        }
-        Some(if self.leads { Reply::Busy { id } } else { self.not_leader(id) })
+    /// Returns the answer to a request for the log while this node has not applied the floor. Proposing it after the
+    /// `Configure` would not be enough: Multi-Paxos may choose it, and lose the command before.
+    pub(super) fn refuse_before_floor(&self, id: u64) -> Reply {
+        if self.leads { Reply::Busy { id } } else { self.not_leader(id) }
     }
 }

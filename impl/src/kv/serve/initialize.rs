@@ -16,7 +16,8 @@ use tokio::time::timeout;
 /// no data: a wrong path or a missing volume would then found an empty cluster.
 ///
 /// # Errors
-/// If the directory has data, if the settings are wrong or do not fit the peers that are running, or if the disk fails.
+/// If the directory has data, if the settings are wrong or do not fit the peers that are running, if the snapshot
+/// lacks shards whose loss is not [accepted](Backup::accept_missing_shards), or if the disk fails.
 /// Nothing is written before all checks have passed.
 pub async fn initialize(options: ServeOptions) -> Result<Identity, ServeError> {
     boxed(options).await
@@ -27,6 +28,9 @@ fn boxed(mut options: ServeOptions) -> Boxed<Result<Identity, ServeError>> {
     Box::pin(async move {
         options.validate().map_err(ServeError::Settings)?;
         Storage::check_unused(&options.directory, &options.wal)?;
+        if let Start::Restore(backup) = &options.start {
+            backup.check_whole().map_err(ServeError::Settings)?;
+        }
         options.check_first_start().await.and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
 
         let identity = options.first_identity();

@@ -19,13 +19,24 @@ pub(in crate::kv) fn first_records<L: Consensus>(
     }
     warn_if_over_quota("the store", &backup.store, quota);
     backup.store.tail.awaits_floor = true;
+    backup.store.tail.awaits_revision_floor = true;
     Ok(L::restore(&config.server.log, encode_snapshot(&Sessions::new(*backup.store))))
 }
 
-/// Returns a number that differs between founders that would begin in different states.
+/// Returns a number that differs between founders that would begin in different states. That includes founders of
+/// releases without the floor of the revisions.
 pub(super) fn fingerprint(backup: &Backup) -> u32 {
-    let mut hasher = crc32fast::Hasher::new_with_initial(backup.checksum);
-    hasher.update(&backup.skipped_revisions.to_le_bytes());
+    extend(stored_fingerprints(backup)[0], b"floor of the revisions")
+}
+
+/// Returns the fingerprints in the directories that `f92a1dbb`, and `d6af6282` before it, have restored from a file.
+pub(super) fn stored_fingerprints(backup: &Backup) -> [u32; 2] {
+    [extend(backup.checksum, &backup.skipped_revisions.to_le_bytes()), backup.checksum]
+}
+
+fn extend(checksum: u32, bytes: &[u8]) -> u32 {
+    let mut hasher = crc32fast::Hasher::new_with_initial(checksum);
+    hasher.update(bytes);
     hasher.finalize()
 }
 

@@ -304,12 +304,13 @@ pub fn restore(config: &Config, backup: Backup) -> Result<Vec<Record>, String> {
     backup.selection.check_covers(Some((config.shards, &own)))?;
     let (quota, parts, is_sharded) = (config.control.limits.quota_bytes, backup.parts, backup.is_sharded);
     let limit = if parts == usize::from(config.shards) { u64::MAX } else { quota };
-    let (mut control, stores) = split(backup, config.shards, limit).map_err(|problem| {
+    let (mut control, mut stores) = split(backup, config.shards, limit).map_err(|problem| {
         // A file with shards has no leases, so the problem is the quota.
         if is_sharded { format!("{problem}, or --shards {parts} as in the snapshot") } else { problem }
     })?;
-    for (shard, store) in stores.iter().enumerate() {
+    for (shard, store) in stores.iter_mut().enumerate() {
         warn_if_over_quota(format_args!("shard {shard}"), store, quota);
+        store.tail.awaits_revision_floor = true;
     }
     control.tail.awaits_floor = true;
     let shards: Vec<_> = stores.into_iter().map(Shard::from).collect();

@@ -11,6 +11,7 @@ use proofmark_core::{Core, Effects, NodeId, Output, Time};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The messages that one step of a node has for one peer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -63,6 +64,8 @@ pub(super) struct Lead {
 pub(super) struct Step<'a> {
     pub(super) settings: Arc<Settings>,
     pub(super) now: Time,
+    /// The time since 1970 at which the node's own time began.
+    pub(super) epoch: Duration,
     /// The number of ticks since the node has started.
     pub(super) ticks: u64,
     pub(super) effects: &'a mut Effects<Node>,
@@ -133,10 +136,17 @@ impl Item {
 }
 
 impl<'a> Step<'a> {
-    pub(super) fn new(settings: Arc<Settings>, now: Time, ticks: u64, effects: &'a mut Effects<Node>) -> Self {
+    pub(super) fn new(
+        settings: Arc<Settings>,
+        now: Time,
+        epoch: Duration,
+        ticks: u64,
+        effects: &'a mut Effects<Node>,
+    ) -> Self {
         Self {
             settings,
             now,
+            epoch,
             ticks,
             effects,
             local: VecDeque::new(),

@@ -313,7 +313,7 @@ impl Node {
     /// Takes a step: runs `work`, then the work that it has deferred, and sends the bundles.
     fn run<T>(&mut self, now: Time, effects: &mut Effects<Self>, work: impl FnOnce(&mut Self, &mut Step) -> T) -> T {
         self.now = now;
-        let mut step = Step::new(self.settings.clone(), now, self.ticks, effects);
+        let mut step = Step::new(self.settings.clone(), now, self.control.node.epoch(), self.ticks, effects);
         let result = work(self, &mut step);
         self.run_deferred_work(&mut step);
         if step.checks_invariants() {

@@ -148,6 +148,9 @@ pub enum Command {
         /// The IDs of the replicas.
         voters: BTreeSet<NodeId>,
     },
+    /// Sets the floor of the revisions in a restored shard, unless it has one. The number is the leader's clock in
+    /// microseconds since 1970.
+    SetFloor(u64),
 }
 
 /// The result of a [`Command`].

@@ -9,6 +9,8 @@ use crate::kv::{CHECKED_ITEMS, KeyValue, MAX_STORED_COUNTER};
 pub(super) struct Totals {
     pub(super) revision: u64,
     pub(super) size: u64,
+    /// Whether the store has awaited the floor of its revisions.
+    pub(super) awaits_floor: bool,
 }
 
 impl Store {
@@ -48,7 +50,9 @@ impl Store {
 
     /// Checks the invariants that relate the store after a command to the one before.
     pub(super) fn check_step(&self, before: Totals) {
-        assert!((before.revision..=before.revision + 1).contains(&self.revision()), "a command has two revisions");
+        let has_set_floor = before.awaits_floor && !self.awaits_revision_floor();
+        let greatest = if has_set_floor { u64::MAX } else { before.revision + 1 };
+        assert!((before.revision..=greatest).contains(&self.revision()), "a command has two revisions");
         assert!(self.size() <= before.size.max(self.limits.quota_bytes), "a command has exceeded the quota");
     }
 }

@@ -120,7 +120,7 @@ impl Explanation<'_> {
                     }
                 }
             }
-            Command::Place { .. } => {}
+            Command::Place { .. } | Command::SetFloor(_) => {}
         }
     }
 

@@ -76,7 +76,7 @@ async fn a_backup_during_transfers_has_their_total_with_any_number_of_shards() {
         assert!(std::mem::replace(&mut versions, accounts.iter().map(|kv| kv.version).sum()) < versions);
         let (revision, _) = Backup::verify(&file[..]).unwrap();
         assert!(accounts.iter().all(|kv| kv.mod_revision <= revision));
-        assert_eq!(restored.client.put("new", "").await, Ok(revision + 1));
+        assert!(restored.client.put("new", "").await.unwrap() > revision + 1);
         assert!(sequencer(&restored).await > last_sequencer);
     }
 }
@@ -96,13 +96,14 @@ async fn a_store_gets_shards_and_drops_them_unless_it_has_leases_or_exceeds_the_
 
     let sharded = restore(&file, 4, Some(4), quota(1_250_000));
     assert_eq!(read_all(&sharded.client, "").await, keys);
-    let mut watcher = sharded.client.watch(KeyRange::key("new"), plain.client.revision().await.unwrap() + 1);
+    let mut watcher = sharded.client.watch(KeyRange::key("new"), sharded.client.put("new", "0").await.unwrap() + 1);
     let (next_sequencer, file) = (sequencer(&sharded).await, sharded.client.snapshot().await.unwrap());
     sharded.client.put("new", "1").await.unwrap();
     assert!(watcher.next().await.unwrap()[0].kv().value == "1" && next_sequencer > last_sequencer);
 
     assert_has(&restore(&file, 1, None, quota(1_250_000)).node(1).failure().await, "use shards or a larger quota");
     let plain_again = restore(&file, 1, None, |_| {});
+    plain_again.client.delete_range(KeyRange::key("new")).await.unwrap();
     assert_eq!(read_all(&plain_again.client, "").await, keys);
     assert!(sequencer(&plain_again).await > next_sequencer);
 }

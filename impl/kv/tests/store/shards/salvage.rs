@@ -7,7 +7,7 @@ use crate::init::changes;
 use crate::operations::healthy;
 use crate::process::Shell;
 use proofmark_impl::kv::shards::shard_of;
-use proofmark_impl::kv::{Client, KeyValue, TxnRequest};
+use proofmark_impl::kv::{Client, KeyValue, Start, TxnRequest};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
@@ -26,11 +26,17 @@ struct Restored {
 }
 
 impl Restored {
-    async fn from(shell: &Shell, name: &str, directories: &[&str]) -> Self {
-        let output =
-            shell.kv(&format!("snapshot save {name} --format json --from {}", directories.join(" --from "))).await;
+    async fn from(shell: &Shell, name: &str, directories: &[&str], accepts_loss: bool) -> Self {
+        let flag = if accepts_loss { "--accept-missing-shards" } else { "" };
+        let output = shell
+            .kv(&format!("snapshot save {name} {flag} --format json --from {}", directories.join(" --from ")))
+            .await;
         let json: Value = serde_json::from_str(output.lines().find(|line| line.starts_with('{')).unwrap()).unwrap();
-        let cluster = restore(&fs::read(shell.directory.path().join(name)).unwrap(), 1, Some(SHARDS), |_| {});
+        let cluster = restore(&fs::read(shell.directory.path().join(name)).unwrap(), 1, Some(SHARDS), |options| {
+            if let (Start::Restore(backup), true) = (&mut options.start, accepts_loss) {
+                backup.accept_missing_shards();
+            }
+        });
         let all = read_all(&cluster.client, "counter/").await;
         let value = |key| {
             all.iter().find(|kv| kv.key == key).map_or(0, |kv| str::from_utf8(&kv.value).unwrap().parse().unwrap())
@@ -101,14 +107,14 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     let acknowledged = acknowledged.each_ref().map(|number| number.load(Ordering::Relaxed));
     let before = changes(&shell.directory.path().join("data"));
 
-    let all = Restored::from(&shell, "all", &["data"]).await;
+    let all = Restored::from(&shell, "all", &["data"], false).await;
     assert!(all.fixed == fixed && all.sequencer > sequencer);
     assert!(!all.output.to_lowercase().contains("warning"), "{}", all.output);
     for (values, last) in all.counters.iter().zip(acknowledged) {
         assert!(*values == [last; KEYS] || *values == [last + 1; KEYS], "{values:?} after {last}");
     }
 
-    let three = Restored::from(&shell, "three", &["data/node-1", "data/node-2", "data/node-3"]).await;
+    let three = Restored::from(&shell, "three", &["data/node-1", "data/node-2", "data/node-3"], false).await;
     assert!(three.fixed == fixed && three.sequencer > sequencer);
     assert_has(&three.output, "these shards may lack recent writes");
     for (shard, placed) in three.shards.iter().zip(&placement) {
@@ -123,12 +129,15 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
         }
     }
 
-    let one = Restored::from(&shell, "one", &["data/node-1"]).await;
+    let one = Restored::from(&shell, "one", &["data/node-1"], true).await;
     let kept = fixed.iter().filter(|kv| one.shard_with(&kv.key)["state"] != "missing");
     assert!(one.fixed.iter().eq(kept) && one.sequencer > sequencer);
     let lost = (0..SHARDS).zip(&placement).filter(|(_, placed)| placed.replicas.iter().all(|node| node.0 != 1));
     let lost: Vec<_> = lost.map(|(shard, _)| shard.to_string()).collect();
-    let text = shell.kv("snapshot save text --from data/node-1").await;
+    let refusal = shell.run("kv snapshot save text --from data/node-1", 2).await;
+    assert_has(&refusal, &format!("would lack all keys of {} of {SHARDS} shards: {}\n", lost.len(), lost.join(", ")));
+    assert!(refusal.contains("has survived: 2, 3, 4, 5") && !shell.directory.path().join("text").exists());
+    let text = shell.kv("snapshot save text --from data/node-1 --accept-missing-shards").await;
     assert_has(&text, &format!("but LACKS {} of {SHARDS} shards", lost.len()));
     assert_has(&text, &format!("LACKS ALL KEYS OF {} OF {SHARDS} SHARDS: {}\n", lost.len(), lost.join(", ")));
     assert_has(&text, "nodes that has survived: 2, 3, 4, 5");
@@ -141,7 +150,9 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     assert_has(&json, &format!(r#""missing_shards":[{}]"#, lost.join(",")));
     assert!(!shell.kv("snapshot status three").await.contains("LACKS"));
     let serve = format!("serve --id 1 --peers 1={} --data-dir new --init --restore text --log-level off", address());
-    shell.start(&serve).prints(&warning).await;
+    assert_has(&shell.run(&serve, 2).await, "accept their loss with --accept-missing-shards");
+    assert!(!shell.directory.path().join("new").exists());
+    assert_has(&shell.run(&format!("{serve} --accept-missing-shards"), 0).await, &warning);
     assert_eq!(changes(&shell.directory.path().join("data")), before);
 }
 

@@ -17,12 +17,35 @@ const LONG_HISTORY: usize = 100;
 
 /// Compares lines with the section of a sample.
 pub(super) fn assert_stored(name: &str, found: &[String]) {
+    let (expected, found) = (section(name), found.join("\n"));
+    assert!(found == expected, "{name} should have:\n{expected}\n\nbut has:\n{found}");
+}
+
+/// Does the same for a snapshot file that was restored after the time `started` of [`clock`]. The section has the
+/// file's own counters, and the store's must have skipped to the clock. Keys and leases keep their numbers.
+pub(super) fn assert_restored(name: &str, found: &[String], started: u64) {
+    let counters = ["revision ", "shard ", "the history of ", "the next put ", "the next lease "];
+    let floors = started..clock();
+    let is_floor = |word: &str| word.trim_end_matches(',').parse().is_ok_and(|number| floors.contains(&number));
+    let section = section(name);
+    let mut lines = found.to_vec();
+    // A store with shards has no revision of its own.
+    let is_counter = |line: &str| line != "revision 0" && counters.iter().any(|start| line.starts_with(start));
+    for (line, expected) in lines.iter_mut().zip(section.lines()).filter(|(_, expected)| is_counter(expected)) {
+        let mut words: Vec<_> = line.split(' ').collect();
+        let counter = words.iter().position(|word| is_floor(word));
+        let counter = counter.unwrap_or_else(|| panic!("{name} has not skipped to the clock: {line}"));
+        words[counter] = expected.split(' ').nth(counter).unwrap_or_default();
+        *line = words.join(" ");
+    }
+    assert_stored(name, &lines);
+}
+
+fn section(name: &str) -> String {
     let text = std::fs::read_to_string(sample("contents.txt")).unwrap();
     let sections = text.split("\n\n").map(|section| section.trim_end().split_once('\n').unwrap());
     let mut own = sections.filter(|(names, _)| names.trim_matches(['[', ']']).split(' ').any(|other| other == name));
-    let (_, expected) = own.next().unwrap_or_default();
-    let found = found.join("\n");
-    assert!(found == expected, "{name} should have:\n{expected}\n\nbut has:\n{found}");
+    own.next().unwrap_or_default().1.to_owned()
 }
 
 /// Returns the members, the keys, the history, the leases and the locks of the node at an address.

@@ -2,7 +2,7 @@ use super::*;
 use crate::drive::Identity;
 use crate::kv::serve::restore::first_records;
 use crate::kv::{self, Backup, Config, Consensus, ServeOptions, Store, Timer, backup};
-use crate::locks::service::Locks;
+use crate::locks::service::{Locks, Request};
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::replicated::Operation;
@@ -66,6 +66,7 @@ fn check_first_election<L: Consensus>() {
         assert!(voter.deliver());
     }
     assert!(has_refused_as_leader);
+    assert_eq!(u128::from(voter.node.store().revision()), NOW.as_micros() + 1);
     voter.open_session();
     while voter.deliver() {}
     let locks = voter.node.store().locks();
@@ -76,6 +77,7 @@ fn check_first_election<L: Consensus>() {
     let mut restarted = Voter::<L>::start(&records, 2 * NOW);
     while restarted.deliver() {}
     assert_eq!(restarted.node.store().locks(), locks);
+    assert_eq!(restarted.node.store().revision(), voter.node.store().revision());
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 use super::Replica;
 use crate::Planted;
+use crate::kv::node::clock;
 use crate::kv::shards::bundle::{Item, Lead, Pin, Step};
 use crate::kv::shards::config::Settings;
 use crate::kv::shards::placement::{ReplicaId, Replicas};
@@ -73,6 +74,7 @@ enum Name {
     Finish(AttemptId, Option<Branch>),
     Forget,
     Place(u64),
+    SetFloor,
 }
 
 impl Name {
@@ -83,6 +85,7 @@ impl Name {
             Command::Finish(finish) => Some(Self::Finish(finish.attempt, finish.commit)),
             Command::Forget(_) => Some(Self::Forget),
             Command::Place { version, .. } => Some(Self::Place(*version)),
+            Command::SetFloor(_) => Some(Self::SetFloor),
             Command::TakeOver(_) | Command::Decide { .. } | Command::Confirm(_) => None,
         }
     }
@@ -160,8 +163,13 @@ impl Leadership {
         self.pending.insert(self.last_id, operation);
     }
 
-    /// Removes the writes that may take space which transactions have reserved, and returns their identifiers.
+    /// Removes the writes that may take space which transactions have reserved, and returns their identifiers. In a
+    /// restored shard, all other operations wait until the floor of its revisions is applied.
     fn hold_back(&self, operations: &mut Vec<replicated::Operation<Command>>, shard: &Shard) -> Vec<u64> {
+        if shard.store().awaits_revision_floor() {
+            let held = operations.extract_if(.., |operation| !matches!(operation.command, Command::SetFloor(_)));
+            return held.map(|held| held.id).collect();
+        }
         let mut allowance = Allowance::new(shard, self.pending.values().map(|operation| &operation.command));
         if allowance.is_unlimited() {
             return Vec::new();
@@ -248,6 +256,9 @@ impl Replica {
     /// Gives the log all operations of the step at once, so that they share records and messages.
     pub(in crate::kv::shards) fn submit_queued(&mut self, step: &mut Step) {
         let Some(leadership) = &mut self.leadership else { return };
+        if self.server.machine().store().awaits_revision_floor() && !leadership.queued.is_empty() {
+            leadership.propose(Command::SetFloor(clock(step.epoch, step.now)).into(), step);
+        }
         let mut operations = std::mem::take(&mut leadership.queued);
         let waiting = leadership.hold_back(&mut operations, self.server.machine());
         for id in waiting {

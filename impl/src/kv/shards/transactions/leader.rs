@@ -188,7 +188,7 @@ impl Leader {
                     coordinator.handle_output(command, output, actions);
                 }
             }
-            Command::Finish(_) | Command::Forget(_) | Command::Place { .. } => return,
+            Command::Finish(_) | Command::Forget(_) | Command::Place { .. } | Command::SetFloor(_) => return,
         }
         self.queue.wake(shard, actions);
     }

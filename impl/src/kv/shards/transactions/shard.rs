@@ -193,6 +193,7 @@ impl Shard {
             }
             Command::Place { version, voters } if *version > self.placed.0 => self.placed = (*version, voters.clone()),
             Command::Place { .. } => {}
+            Command::SetFloor(clock) => self.store.set_revision_floor(*clock),
         }
         Output::Done
     }
