@@ -5,6 +5,7 @@ use proofmark_impl::coordinator::Resource;
 use proofmark_impl::coordinator::postgres::Postgres;
 use proofmark_impl::coordinator::postgres::tokio_postgres::Config;
 use proofmark_test_support::Process;
+use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
@@ -43,7 +44,10 @@ async fn a_resource_with_tls_requires_it() {
 }
 
 fn connect(config: Config, roots: RootCertStore) -> Postgres {
-    let tls = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    #[expect(deprecated, reason = "ring has no post-quantum algorithms, but the other provider is slow to build")]
+    let builder = ClientConfig::builder_with_provider(ring::default_provider().into());
+    let builder = builder.with_safe_default_protocol_versions().unwrap();
+    let tls = builder.with_root_certificates(roots).with_no_client_auth();
     Postgres::with_tls(config, MakeRustlsConnect::new(tls))
 }
 
