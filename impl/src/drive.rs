@@ -78,6 +78,7 @@ mod pauses;
 #[doc(hidden)]
 pub mod pool;
 mod progress;
+mod rollback;
 mod storage;
 mod tasks;
 mod tcp;
@@ -130,6 +131,30 @@ pub enum Error {
     HasData {
         /// The data directory.
         directory: PathBuf,
+    },
+    /// The files are a copy, which may lack votes and entries. Nothing was changed.
+    #[error(
+        "{directory} is a copy ({evidence}), so it may lack votes and entries; use the original, or replace the member \
+         by one with a new ID, or call `Storage::accept_copy` if the node has not run since the copy was made"
+    )]
+    Copied {
+        /// The data directory.
+        directory: PathBuf,
+        /// The reason why it counts as a copy.
+        evidence: wal::CopyEvidence,
+    },
+    /// A peer knows a later state of the node than its directory has. That directory never starts again.
+    #[error(
+        "{directory} is outdated: node {witness} knows a later state of node {node}, so node {node} has gone back in \
+         time and could undo writes; start it with its latest directory, or remove the member and add one with a new ID"
+    )]
+    Outdated {
+        /// The data directory.
+        directory: PathBuf,
+        /// The node.
+        node: NodeId,
+        /// The peer.
+        witness: NodeId,
     },
     /// The write-ahead log is intact, but this program cannot read its contents.
     #[error("{directory}: {problem}")]

@@ -63,9 +63,9 @@ pub use snapshot::SnapshotWriter;
 #[cfg(feature = "coordinator")]
 pub(crate) use directory::MAX_SEGMENT_BYTES;
 pub(crate) use format::Position;
-#[cfg(feature = "drive")]
-pub(crate) use peers::PeersFile;
 pub(crate) use recovery::IfCopied;
+#[cfg(feature = "drive")]
+pub(crate) use {format::Progress, peers::PeersFile, peers::Synced};
 
 use crate::Planted;
 use directory::Directory;
@@ -108,22 +108,13 @@ impl Wal {
     fn open_and_collect(directory: &Path, options: Options, if_copied: IfCopied) -> Result<(Self, Recovered), Error> {
         let mut frames = Vec::new();
         let (wal, recovered, _) =
-            Self::recover(directory, options, if_copied, &mut |frame| frames.push(frame.to_vec()))?;
+            Self::open_with(directory, options, if_copied, &mut |frame| frames.push(frame.to_vec()))?;
         Ok((wal, Recovered { frames, ..recovered }))
     }
 
     /// Does the same as [`Self::open`], but passes the frames to `take` instead of keeping them in memory. Also
     /// returns the position of the first one.
-    #[cfg(feature = "drive")]
     pub(crate) fn open_with(
-        directory: &Path,
-        options: Options,
-        take: &mut dyn FnMut(&[u8]),
-    ) -> Result<(Self, Recovered, Position), Error> {
-        Self::recover(directory, options, IfCopied::Refuse, take)
-    }
-
-    fn recover(
         directory: &Path,
         options: Options,
         if_copied: IfCopied,

@@ -194,6 +194,15 @@ impl From<ServeError> for Failure {
                  If it has lost its data, remove the member, and add one with a new ID.",
                 directory.display()
             )),
+            ServeError::Storage(drive::Error::Copied { directory, evidence }) => usage(format!(
+                "{} is a copy ({evidence}), and an old copy can undo acknowledged writes\n  \
+                 If the node had stopped before it was copied and has not run since, state that once: run the same \
+                 command with --copy-is-current.\n  \
+                 If it is a backup, remove the member, and add one with a new ID. If no majority is left, use \
+                 `kv snapshot save FILE --from DIR`, and restore that file.",
+                directory.display()
+            )),
+            ServeError::Storage(outdated @ drive::Error::Outdated { .. }) => usage(outdated.to_string()),
             ServeError::Storage(drive::Error::HasData { directory }) => usage(format!(
                 "{} already has data; start the node without --init, or use another directory for a new one",
                 directory.display()

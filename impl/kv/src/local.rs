@@ -73,6 +73,13 @@ fn http_addresses(settings: &Serve, size: u16) -> Result<BTreeMap<NodeId, Socket
     Ok((0..size).map(|index| (NodeId(index + 1), SocketAddr::new(first.ip(), first.port() + index))).collect())
 }
 
+/// Returns the last message in a node's log. The further lines of a message are indented.
+fn last_message(log: &str) -> &str {
+    let log = log.trim_end();
+    let starts = log.match_indices('\n').map(|(index, _)| index + 1);
+    starts.map(|start| &log[start..]).rfind(|rest| !rest.starts_with(' ')).unwrap_or(log)
+}
+
 fn check_free(address: &str, flag: &str) -> Result {
     let taken = |error| Failure(Exit::Io, format!("cannot listen on {address}: {error}; choose another {flag}"));
     TcpListener::bind(address).map(drop).map_err(taken)
@@ -85,7 +92,7 @@ impl Cluster<'_> {
             () = wait_until_ready(&self.peers, !self.http.is_empty()) => {}
             Some(Ok((id, status))) = self.exits.join_next() => {
                 let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-                let reason = log.lines().last().unwrap_or_default().trim_start_matches("error: ");
+                let reason = last_message(&log).trim_start_matches("error: ");
                 let exit = if status?.code() == Some(Exit::Usage as i32) { Exit::Usage } else { Exit::Io };
                 return Err(Failure(exit, format!("node {id} did not start: {reason}")));
             }

@@ -17,8 +17,9 @@ use bytesize::ByteSize;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use proofmark_core::NodeId;
-use proofmark_impl::drive::{ClusterId, Identity};
+use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{self, Backup, Limits, Protocol, ServeOptions, Start};
+use proofmark_impl::wal;
 use proofmark_input::names::InputError;
 use proofmark_input::units::{parse_duration, parse_positive_duration, parse_size};
 use std::collections::BTreeMap;
@@ -36,6 +37,9 @@ pub(crate) struct Serve {
     /// Prepare the data directory of a new node, and exit; give the node's other settings too
     #[arg(long)]
     pub(crate) init: bool,
+    /// State that the node has not run since its data directory was copied or moved here, and exit
+    #[arg(long, conflicts_with = "init")]
+    copy_is_current: bool,
     /// Read settings from this TOML file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -135,6 +139,10 @@ pub(crate) type Peers = BTreeMap<NodeId, String>;
 
 impl Serve {
     pub(crate) async fn run(self) -> Result {
+        if self.copy_is_current {
+            let trial = (1..=self.cluster.unwrap_or(0)).map(NodeId);
+            return self.id.into_iter().chain(trial).try_for_each(|id| self.accept_copy(id));
+        }
         let hangups = reload::Hangups::catch()?;
         match (self.id, &self.peers) {
             (Some(id), Some(peers)) => self.run_node(self.options(id, peers, self.init)?, hangups).await,
@@ -194,6 +202,19 @@ impl Serve {
 
     pub(crate) fn node_dir(&self, id: NodeId) -> PathBuf {
         self.data_dir().join(format!("node-{id}"))
+    }
+
+    /// Makes a copy the directory of a node, and says what to do next.
+    fn accept_copy(&self, id: NodeId) -> Result {
+        let directory = self.node_dir(id);
+        let was_copy = Storage::accept_copy(&directory, wal::Options::default()).map_err(kv::ServeError::from)?;
+        let result = if was_copy {
+            format!("is now the directory of node {id}; never start another copy of it, and")
+        } else {
+            "is no copy;".to_owned()
+        };
+        note(&format!("{} {result} start the node without --copy-is-current", directory.display()));
+        Ok(())
     }
 
     async fn run_node(&self, mut options: ServeOptions, hangups: reload::Hangups) -> Result {

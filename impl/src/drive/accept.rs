@@ -6,6 +6,7 @@ use super::handle::{Adapter, COMMAND_BYTES, Gate, Route};
 use super::host::{Listener, Stream};
 use super::pool::{Pool, Slot, Warnings};
 use super::progress::{Meter, Receipt};
+use super::rollback::Witness;
 use super::tcp::{Frame, Heard, Shared};
 use super::wire::{Wire, decode, in_time, invalid};
 use super::{Handle, Hello, Peer, TcpOptions, Welcome};
@@ -139,14 +140,22 @@ async fn serve_peer<S: Service>(
 ) -> io::Result<()> {
     let silent = |_| io::Error::new(ErrorKind::TimedOut, format!("the peer has sent nothing for {PEER_TIMEOUT:?}"));
     let mut meter = Meter::new();
+    let mut witness = Witness::new(shared.admission.rollback.as_deref(), peer.from);
     writer.write(&Receipt::Delivered).await?;
     loop {
-        while let Some(frame) = reader.take_frame(S::MESSAGE_BYTES)? {
+        while let Some(frame) = reader.take_frame(S::MESSAGE_BYTES.saturating_add(STAMP_BYTES))? {
             match decode(&frame)? {
                 Frame::Message(message) => {
                     drop(frame);
                     handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?;
                 }
+                Frame::Stamped(synced, message) => {
+                    drop(frame);
+                    witness.advance(synced);
+                    handle.messages.send((peer.from, message)).await.map_err(io::Error::other)?;
+                }
+                Frame::Compare(sightings) => witness.answer(sightings, &mut writer).await?,
+                Frame::Sightings(sightings) => witness.take(sightings)?,
                 Frame::Probe(message) => handle.deliver_probe(peer.from, message),
                 Frame::Ping(ping) => {
                     shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
@@ -216,5 +225,7 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(10);
 const CLIENT_GRACE: Duration = Duration::from_secs(5);
 /// The number of unanswered calls on a connection.
 const CALLS: usize = 4_096;
+/// The position in front of a message.
+const STAMP_BYTES: usize = 10;
 /// A command and its number.
 const CLIENT_FRAME_BYTES: usize = COMMAND_BYTES + 10;

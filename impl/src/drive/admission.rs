@@ -6,7 +6,10 @@
 //! that have never met the peer.
 //!
 //! A directory whose disk is full may have no ID yet. Its node is admitted by the peers that know no ID for it.
+//!
+//! An earlier state of a directory has the right ID, so that is left to the [`RollbackGuard`].
 
+use super::rollback::RollbackGuard;
 use super::wire::{encode, invalid};
 use super::{Error, Storage, host};
 use crate::replicated::Fingerprint;
@@ -25,6 +28,8 @@ pub(super) struct Admission {
     fingerprint: Option<Fingerprint>,
     /// `None` for a volatile storage.
     directories: Option<Arc<Mutex<Directories>>>,
+    /// `None` for a volatile storage.
+    pub(super) rollback: Option<Arc<RollbackGuard>>,
 }
 
 /// The part of a peer's handshake that decides whether it is admitted.
@@ -48,14 +53,17 @@ struct Directories {
 type DirectoryIds = BTreeMap<NodeId, u64>;
 
 impl Admission {
-    /// Reads the known directories. It writes nothing, so that a node can start on a full disk.
+    /// Reads the known directories. It needs no free space, so that a node can start on a full disk.
     pub(super) fn open(storage: &Storage, fingerprint: Option<Fingerprint>) -> Result<Self, Error> {
         let node = storage.identity.node;
-        let Some(wal) = &storage.wal else { return Ok(Self { node, fingerprint, directories: None }) };
+        let Some(wal) = &storage.wal else { return Ok(Self { node, fingerprint, directories: None, rollback: None }) };
         let (file, data) = wal.open_peers()?;
-        let known = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
-        let directories = Directories { file, known, new_id: wal.random(), refusal: None };
-        Ok(Self { node, fingerprint, directories: Some(Arc::new(Mutex::new(directories))) })
+        let known: DirectoryIds = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
+        let (own, new_id) = (known.get(&node).copied(), wal.random());
+        let directories = Some(Arc::new(Mutex::new(Directories { file, known, new_id, refusal: None })));
+        let admission = Self { node, fingerprint, directories, rollback: RollbackGuard::open(storage)?.map(Arc::new) };
+        admission.share_own_id(own);
+        Ok(admission)
     }
 
     /// Returns the node's credentials for a peer.
@@ -66,6 +74,7 @@ impl Admission {
         };
         let own = [(self.node, directories.new_id)].into();
         let (directories, _) = learn(directories, own).await?;
+        self.share_own_id(directories.known.get(&self.node).copied());
         if let Some(refusal) = &directories.refusal {
             return Err(invalid(refusal.clone()));
         }
@@ -102,9 +111,30 @@ impl Admission {
         }
     }
 
+    /// Completes when a peer has proved that the node's directory has gone back in time.
+    pub(super) async fn outdated(&self) -> Error {
+        match &self.rollback {
+            Some(guard) => guard.outdated().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    pub(super) async fn store_sightings(&self) {
+        if let Some(guard) = &self.rollback {
+            guard.store().await;
+        }
+    }
+
     /// Waits for a write that is in progress, since that keeps the directory locked.
     pub(super) async fn close(&self) {
+        self.store_sightings().await;
         self.lock().await;
+    }
+
+    fn share_own_id(&self, id: Option<u64>) {
+        if let Some((guard, id)) = self.rollback.as_ref().zip(id) {
+            guard.directory.get_or_init(|| id);
+        }
     }
 
     async fn lock(&self) -> Option<OwnedMutexGuard<Directories>> {

@@ -80,6 +80,7 @@ impl<S: Service> Disk<S> {
             checkpoint: None,
             ask_from: Some(Instant::now()),
             install_from: Instant::now(),
+            marked_at: Instant::now(),
             sync_seconds: histogram!("proofmark_wal_sync_seconds"),
             written_bytes: counter!("proofmark_wal_bytes_total"),
         };
@@ -148,6 +149,8 @@ struct Writer<S: Service> {
     ask_from: Option<Instant>,
     /// The time from which an installed snapshot that did not fit is tried again.
     install_from: Instant,
+    /// The time at which the log's mark was last moved.
+    marked_at: Instant,
     sync_seconds: Histogram,
     written_bytes: Counter,
 }
@@ -192,8 +195,12 @@ impl<S: Service> Writer<S> {
         }
     }
 
-    /// Reports a change of the free space, a checkpoint that has ended, and one that is due.
+    /// Moves the log's mark. Reports a change of the free space, a checkpoint that has ended, and one that is due.
     fn maintain(&mut self) -> io::Result<()> {
+        if self.marked_at.elapsed() >= MARK_INTERVAL {
+            self.marked_at = Instant::now();
+            self.wal.advance_mark().map_err(io::Error::other)?;
+        }
         let is_full = !self.wal.has_reserve();
         if is_full {
             // A log that has failed in the background has no reserve either. This returns its error.
@@ -341,6 +348,8 @@ impl<S: Service> Log<S::Record> for Writer<S> {
 
 /// The time between two looks at the free space and the checkpoint.
 const POLL: Duration = Duration::from_millis(100);
+/// The time between two moves of the log's mark. After a crash, a restore of files that are younger can go unnoticed.
+const MARK_INTERVAL: Duration = Duration::from_secs(1);
 /// The time after which a checkpoint that did not fit is tried again.
 const RETRY: Duration = Duration::from_secs(3);
 /// The longest time after which an installed snapshot that did not fit is tried again.

@@ -202,16 +202,24 @@ impl<S: Service> Driver<S> {
     /// taken no step.
     ///
     /// If a write or a sync fails. Neither is tried again: the system may have dropped the data and report success.
+    ///
+    /// It also fails with [`Error::Outdated`] when a peer proves that the node's directory has gone back in time.
     pub async fn run(mut self, mut network: impl Network<S>, stop: impl Future<Output = ()>) -> Result<(), Error> {
+        let admission = self.handle.admission.clone();
         let result = match network.check_started() {
-            Ok(()) => self.serve(&mut network, stop).await.map_err(Error::Disk),
+            Ok(()) => tokio::select! {
+                biased;
+                error = admission.outdated() => Err(error),
+                result = self.serve(&mut network, stop) => result.map_err(Error::Disk),
+            },
             refusal => refusal,
         };
         drop(network);
+        admission.store_sightings().await;
         if let Some(disk) = self.disk.take() {
             disk.close().await;
         }
-        self.handle.admission.close().await;
+        admission.close().await;
         result
     }
 

@@ -12,7 +12,7 @@ use std::io::{self, ErrorKind};
 use std::ops::RangeInclusive;
 
 /// The versions of the protocol that this program speaks.
-pub const VERSIONS: RangeInclusive<u16> = 4..=4;
+pub const VERSIONS: RangeInclusive<u16> = 4..=5;
 
 /// The first frame of the side that connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use super::wire::{decode, encode};
 use super::{Error, UNNAMED_PROTOCOL};
-use crate::wal::{self, SnapshotWriter, Wal};
+use crate::wal::{self, IfCopied, SnapshotWriter, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -76,7 +76,7 @@ impl Storage {
     ) -> Result<(), Error> {
         Self::check_unused(directory, &options)?;
         let mut has_frames = false;
-        let (mut wal, recovered, _) = Wal::open_with(directory, options, &mut |_| has_frames = true)?;
+        let (mut wal, recovered, _) = Wal::open_with(directory, options, IfCopied::Refuse, &mut |_| has_frames = true)?;
         // Another process may have been faster, and a log that has lost its checkpoint is still data.
         if recovered.snapshot.is_some() || has_frames {
             return Err(Error::HasData { directory: directory.to_owned() });
@@ -99,18 +99,17 @@ impl Storage {
     ///
     /// # Errors
     /// [`Error::NoData`] if the directory is missing or has no log, in which case nothing is created. It also fails if
-    /// the directory is in use, damaged, or of an unknown version.
+    /// the directory is in use, damaged, of an unknown version, or a [copy](Error::Copied).
     pub fn open(directory: &Path, options: wal::Options) -> Result<Self, Error> {
         let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
-        match Contents::of(directory, &options)? {
-            Contents::Checkpoint => {}
-            Contents::OnlySegments => return Err(refuse(NO_CHECKPOINT.to_owned())),
-            Contents::NoLog => return Err(Error::NoData { directory: directory.to_owned() }),
-        }
+        Self::check_used(directory, &options)?;
 
         let mut frames = None;
         let mut count = |frame: &[u8]| *frames.get_or_insert(0) += frame.len() as u64;
-        let (wal, recovered, start) = Wal::open_with(directory, options, &mut count)?;
+        let (wal, recovered, start) = match Wal::open_with(directory, options, IfCopied::Refuse, &mut count) {
+            Err(wal::Error::Copied { path, evidence }) => return Err(Error::Copied { directory: path, evidence }),
+            result => result?,
+        };
         if recovered.torn_bytes > 0 {
             tracing::warn!(bytes = recovered.torn_bytes, "discarded an incomplete write at the end of the log");
         }
@@ -120,6 +119,34 @@ impl Storage {
         checkpoint.drain(..checkpoint.len() - records.len());
         let (directory, checkpoint, first_frame) = (directory.to_owned(), Some(checkpoint), frames.and(Some(start)));
         Ok(Self { identity, directory, checkpoint, first_frame, wal: Some(wal), sizes })
+    }
+
+    /// States that a copy of a data directory is current, so that [`Self::open`] takes it. Returns false if it is no
+    /// copy. The statement holds for these files only: a later copy of them is refused again.
+    ///
+    /// A copy is current if its node had stopped before the copy was made, and has not run since. Call this from a
+    /// command that an operator runs on purpose, and never because `open` has failed: a node that starts from an old
+    /// copy can undo acknowledged writes.
+    ///
+    /// # Errors
+    /// Those of [`Self::open`] other than [`Error::Copied`], and if the disk fails or is full.
+    pub fn accept_copy(directory: &Path, options: wal::Options) -> Result<bool, Error> {
+        Self::check_used(directory, &options)?;
+        let (mut wal, ..) = Wal::open_with(directory, options, IfCopied::Open, &mut |_| {})?;
+        let is_copy = wal.copy_evidence().is_some();
+        wal.accept_copy()?;
+        Ok(is_copy)
+    }
+
+    /// Fails unless a directory has a checkpoint. It does not open the log, which would create one.
+    fn check_used(directory: &Path, options: &wal::Options) -> Result<(), Error> {
+        match Contents::of(directory, options)? {
+            Contents::Checkpoint => Ok(()),
+            Contents::OnlySegments => {
+                Err(Error::Format { directory: directory.to_owned(), problem: NO_CHECKPOINT.to_owned() })
+            }
+            Contents::NoLog => Err(Error::NoData { directory: directory.to_owned() }),
+        }
     }
 
     /// Returns a storage that keeps nothing, for tests and benchmarks. Its node must never start again. It takes no

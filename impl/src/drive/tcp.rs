@@ -3,10 +3,12 @@
 use super::admission::Admission;
 use super::host::Listener;
 use super::progress::{Receipt, Transfers};
+use super::rollback::{SIGHTINGS_VERSION, Sightings};
 use super::versions::{PeerVersion, Versions};
 use super::wire::{Reader, Wire};
 use super::{Backoff, Bug, ClusterId, Error, Handle, Hello, Identity, Network, Peer, Ping, Tls, accept};
 use crate::replicated::Service;
+use crate::wal::Progress;
 use crate::{Planted, failure_detector};
 use parking_lot::Mutex;
 use proofmark_core::{NodeId, Part};
@@ -29,6 +31,8 @@ pub struct Tcp<S: Service> {
     links: BTreeMap<NodeId, Link<S::Message>>,
     tasks: JoinSet<()>,
     dropped: metrics::Counter,
+    /// The time at which the node has last passed its sightings on.
+    shared_sightings_at: Instant,
     /// The reason why the listener was closed at the start, until the driver takes it.
     refusal: Option<Error>,
 }
@@ -87,6 +91,12 @@ pub(super) enum Frame<M> {
     Probe(failure_detector::Message),
     /// Asks for [`Receipt::Delivered`].
     Marker,
+    /// The sender's sightings. It waits for the receiver's, and sends no message if either node is outdated.
+    Compare(Sightings),
+    /// The sender's sightings, with its own state.
+    Sightings(Sightings),
+    /// A message, with the end of the sender's synced frames.
+    Stamped(Progress, M),
 }
 
 /// The queue of a connection to a peer.
@@ -94,6 +104,8 @@ struct Link<M> {
     address: String,
     queue: mpsc::Sender<Frame<M>>,
     marker: Arc<Mutex<Marker>>,
+    /// Whether there is a connection on which sightings have been compared.
+    has_compared: Arc<AtomicBool>,
 }
 
 /// The state of the frame that follows a retransmission.
@@ -168,8 +180,23 @@ impl<S: Service> Tcp<S> {
             Some(refusal) => tracing::error!("{refusal}"),
             None => drop(tasks.spawn(accept::run(listener, shared.clone(), handle).in_current_span())),
         }
+        if let Some(guard) = shared.admission.rollback.clone() {
+            tasks.spawn(guard.keep_storing());
+        }
         let dropped = metrics::counter!("proofmark_dropped_messages_total");
-        Self { shared, links: BTreeMap::new(), tasks, dropped, refusal }
+        Self { shared, links: BTreeMap::new(), tasks, dropped, shared_sightings_at: Instant::now(), refusal }
+    }
+}
+
+impl<S: Service> Tcp<S> {
+    /// Passes the node's sightings on to its peers, if that is due.
+    fn share_sightings(&mut self) {
+        let is_due = self.shared_sightings_at.elapsed() >= SIGHTINGS_INTERVAL;
+        let Some(guard) = self.shared.admission.rollback.as_ref().filter(|_| is_due) else { return };
+        self.shared_sightings_at = Instant::now();
+        for (peer, link) in self.links.iter().filter(|(_, link)| link.has_compared.load(Ordering::SeqCst)) {
+            let _ = link.queue.try_send(Frame::Sightings(guard.sightings_and_own(*peer)));
+        }
     }
 }
 
@@ -179,7 +206,11 @@ impl<S: Service> Network<S> for Tcp<S> {
     }
 
     fn send(&mut self, to: NodeId, message: S::Message) {
-        if self.links.get(&to).is_none_or(|link| link.queue.try_send(Frame::Message(message)).is_err()) {
+        let frame = |link: &Link<_>| match &self.shared.admission.rollback {
+            Some(guard) if link.has_compared.load(Ordering::SeqCst) => Frame::Stamped(guard.synced(), message),
+            _ => Frame::Message(message),
+        };
+        if self.links.get(&to).is_none_or(|link| link.queue.try_send(frame(link)).is_err()) {
             self.dropped.increment(1);
         }
     }
@@ -213,12 +244,21 @@ impl<S: Service> Network<S> for Tcp<S> {
                 let (queue, frames) = mpsc::channel(QUEUE);
                 let span = tracing::info_span!("peer", id = peer.0, address);
                 let marker = Arc::new(Mutex::new(Marker::Disconnected));
-                let task = keep_connected(self.shared.clone(), peer, address.clone(), frames, marker.clone());
+                let has_compared = Arc::new(AtomicBool::new(false));
+                let task = keep_connected(
+                    self.shared.clone(),
+                    peer,
+                    address.clone(),
+                    frames,
+                    marker.clone(),
+                    has_compared.clone(),
+                );
                 self.tasks.spawn(task.instrument(span));
-                Link { address, queue, marker }
+                Link { address, queue, marker, has_compared }
             });
             let _ = link.queue.try_send(Frame::Ping(ping));
         }
+        self.share_sightings();
     }
 
     fn address(&self, node: NodeId) -> Option<String> {
@@ -271,14 +311,19 @@ async fn keep_connected<M: Part>(
     address: String,
     mut frames: mpsc::Receiver<Frame<M>>,
     marker: Arc<Mutex<Marker>>,
+    has_compared: Arc<AtomicBool>,
 ) {
     let (mut backoff, mut logged) = (Backoff::default(), String::new());
     while !frames.is_closed() {
-        let error = match connect(&shared, to, &address).await {
+        let error = match connect(&shared, to, &address, &has_compared).await {
             Err(error) => error,
             Ok((Wire { reader, mut writer, .. }, version)) => {
                 tracing::info!("connected");
                 (backoff, logged) = Default::default();
+                if has_compared.load(Ordering::SeqCst) {
+                    // The comparison has consumed the first receipt.
+                    *marker.lock() = Marker::Delivered;
+                }
                 let has_progress = writer.has_progress.clone();
                 let result = tokio::select! {
                     biased;
@@ -292,6 +337,8 @@ async fn keep_connected<M: Part>(
                 error
             }
         };
+        // The peer may come back with an earlier release.
+        has_compared.store(false, Ordering::SeqCst);
         if logged != error.to_string() {
             logged = error.to_string();
             tracing::warn!("no connection, trying again: {error}");
@@ -302,13 +349,24 @@ async fn keep_connected<M: Part>(
     }
 }
 
-async fn connect(shared: &Shared, to: NodeId, address: &str) -> io::Result<(Wire, Arc<PeerVersion>)> {
+async fn connect(
+    shared: &Shared,
+    to: NodeId,
+    address: &str,
+    has_compared: &AtomicBool,
+) -> io::Result<(Wire, Arc<PeerVersion>)> {
     let own = shared.options.addresses.get(&shared.node).cloned().unwrap_or_default();
     let peer = Peer { from: shared.node, to, address: own, incarnation: shared.incarnation.get().copied() };
     let mut hello = Hello::new(Some(shared.cluster), Some(peer)).with_protocol(&shared.protocol);
     hello.credentials = Some(Box::new(shared.admission.credentials(to).await?));
-    let (mut wire, _) = hello.connect(address, shared.options.tls.as_ref()).await?;
+    let (mut wire, welcome) = hello.connect(address, shared.options.tls.as_ref()).await?;
     let version = shared.versions.connect(to, wire.schema.take().as_deref())?;
+    if let Some(guard) = shared.admission.rollback.as_ref().filter(|_| welcome.version >= SIGHTINGS_VERSION) {
+        guard.compare(to, &mut wire).await?;
+        // Messages from before this step have no stamp, so the introduction must come after it.
+        has_compared.store(true, Ordering::SeqCst);
+        guard.introduce(to, &mut wire).await?;
+    }
     Ok((wire, version))
 }
 
@@ -333,6 +391,8 @@ async fn read_receipts(
 }
 
 const RECEIPT_BYTES: usize = 64;
+/// The time between two frames that pass sightings on.
+const SIGHTINGS_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of frames that can wait for a peer.
 const QUEUE: usize = 1_024;
 /// The time without a ping after which a peer seems to be down.

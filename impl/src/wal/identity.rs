@@ -34,13 +34,13 @@ pub(super) fn identify(path: &Path) -> io::Result<FileId> {
     let birth = metadata.created().ok().and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
     let identity = FileId { inode: metadata.ino(), birth_nanos: birth.map_or(0, |birth| birth.as_nanos() as u64) };
     // The type of this field differs between platforms, but the numbers have 32 bits.
-    Ok(match rustix::fs::statfs(path).map(|file_system| file_system.f_type as u32) {
-        Ok(magic::EXT4 | magic::XFS | magic::F2FS | magic::ZFS | magic::TMPFS) => identity,
+    let kind = rustix::fs::statfs(path).map(|file_system| i128::from(file_system.f_type).cast_unsigned() as u32);
+    Ok(match kind {
         // Until 2025, btrfs lost the birth time when it replayed its log. That of NFS is up to the server.
         Ok(magic::BTRFS | magic::NFS | magic::CEPH) => FileId { birth_nanos: 0, ..identity },
         // If the layers are on several file systems, directories get new numbers at each mount.
         Ok(magic::OVERLAY) if metadata.is_dir() => FileId { inode: 0, ..identity },
-        Ok(magic::OVERLAY) => identity,
+        Ok(magic::EXT4 | magic::XFS | magic::F2FS | magic::ZFS | magic::TMPFS | magic::OVERLAY) => identity,
         _ => FileId::default(),
     })
 }

@@ -1,9 +1,10 @@
 //! Small files beside the log, in which the driver keeps what it knows of its peers. Programs without it ignore them.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use super::directory::Directory;
-use super::format::Name;
+use super::format::{Name, Progress};
 use super::{Error, Wal};
 
 /// The writer of such a file. It can run on any thread, and keeps the directory locked only while it writes.
@@ -12,10 +13,19 @@ pub(crate) struct PeersFile {
     name: Name,
 }
 
+/// The end of a log's synced frames, which any thread can read. It never falls, not even in a crash.
+#[derive(Clone)]
+pub(crate) struct Synced(Arc<AtomicU64>);
+
 impl Wal {
     /// Returns the writer of `peers.wal`, and the file's data if it exists.
     pub(crate) fn open_peers(&self) -> Result<(PeersFile, Option<Vec<u8>>), Error> {
         self.open_small(Name::Peers)
+    }
+
+    /// Does the same for `progress.wal`.
+    pub(crate) fn open_progress(&self) -> Result<(PeersFile, Option<Vec<u8>>), Error> {
+        self.open_small(Name::Progress)
     }
 
     /// Deletes both files durably, if they exist.
@@ -26,6 +36,10 @@ impl Wal {
         }
         self.directory.remove(is_of_driver)?;
         self.directory.sync()
+    }
+
+    pub(crate) fn synced(&self) -> Synced {
+        Synced(Arc::clone(&self.directory.synced))
     }
 
     /// Returns a random number from the file system, so that a simulation can choose it.
@@ -44,5 +58,11 @@ impl PeersFile {
     /// [`Error::Full`] poison the log.
     pub(crate) fn write(&self, data: &[u8]) -> Option<Result<(), Error>> {
         Some(self.directory.upgrade()?.write_small(self.name, data))
+    }
+}
+
+impl Synced {
+    pub(crate) fn get(&self) -> Progress {
+        self.0.load(Ordering::Acquire)
     }
 }

@@ -297,7 +297,7 @@ fn is_path(flag: &Arg) -> bool {
 }
 
 /// The flags with which an operator makes a statement that holds once. They are no settings.
-const ONE_TIME: &[&str] = &["init", "accept-missing-shards"];
+const ONE_TIME: &[&str] = &["init", "accept-missing-shards", "copy-is-current"];
 /// The settings that restrict access, and so are never ignored.
 const RESTRICTIONS: &[&str] = &["cacert", "cert", "key", "roles"];
 const CONFIG: &str = "config";

@@ -128,8 +128,8 @@ async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot(protocol: Pro
         cluster.client.put("a", vec![round; 10_000]).await.unwrap();
     }
     // Without checkpoints, there would be more than 30 segments.
-    let is_used = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "wal");
-    wait_until(async || cluster.nodes[&2].disk.files().into_keys().filter(is_used).count() < 8).await;
+    let is_used = |path: &PathBuf| path.to_string_lossy().starts_with("/data/0") && path.extension().unwrap() == "wal";
+    wait_until(async || cluster.nodes[&2].disk.files().into_keys().filter(is_used).count() < 6).await;
     cluster.node(1).resume();
     wait_until(async || {
         let statuses = cluster.client.member_statuses(&cluster.client.member_list().await.unwrap()).await;

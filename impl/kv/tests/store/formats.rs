@@ -168,6 +168,6 @@ fn the_handshakes_of_peers_keep_their_bytes() {
     let peer = Peer { from: NodeId(2), to: NodeId(3), address: "a:1".to_owned(), incarnation: Some(4) };
     let hello = Hello::new(Some(ClusterId(7)), Some(peer));
     let bytes = |protocol: Protocol| postcard::to_allocvec(&hello.clone().with_protocol(protocol.name())).unwrap();
-    assert_eq!(bytes(Protocol::Raft), b"PMRK\x04\x04\x01\x07\x01\x02\x03\x03a:1\x01\x04\x01\0\0");
-    assert_eq!(bytes(Protocol::Paxos), b"PMRP\x04\x04\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos\x01\0\0");
+    assert_eq!(bytes(Protocol::Raft), b"PMRK\x04\x05\x01\x07\x01\x02\x03\x03a:1\x01\x04\x01\0\0");
+    assert_eq!(bytes(Protocol::Paxos), b"PMRP\x04\x05\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos\x01\0\0");
 }

@@ -40,6 +40,8 @@ mod catch_up;
 mod cluster;
 mod commands;
 mod connections;
+#[cfg(target_os = "linux")]
+mod copies;
 mod examples;
 mod faults;
 mod fence_command;

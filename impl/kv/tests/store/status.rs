@@ -3,7 +3,7 @@
 use crate::cluster::{Cluster, Node, address, assert_has, in_time, patient, wait_for, wait_until};
 use crate::process::Shell;
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, Protocol, ServeOptions};
+use proofmark_impl::kv::{self, Client, Protocol, ServeOptions};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use serde_json::Value;
 use tokio::task::JoinSet;
@@ -55,14 +55,32 @@ async fn followers_are_healthy_when_only_this_client_cannot_use_the_leader(proto
     assert_has(&members[0]["error"], "follows it as the leader");
 }
 
+/// Starts a node whose disk is full at first. Like one of release f92a1dbb, it gives its peers no evidence.
+async fn start_without_run(options: ServeOptions, disk: SimulatedDisk) -> Node {
+    disk.set_capacity(0);
+    let node = Node::start(options, disk);
+    Client::new([node.address()], patient()).status().await.unwrap();
+    node.disk.set_capacity(u64::MAX);
+    node
+}
+
 with_each_protocol!(a_node_on_an_outdated_copy_of_its_directory_is_named, paxos: deep);
 async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol) {
     // The evidence lasts only as long as the leader, so nothing may replace that.
-    let mut cluster = Cluster::start(protocol, 3, |options| {
-        options.election_timeout *= if options.id == NodeId(1) { 5 } else { 100 };
+    let addresses = [address(), address(), address()];
+    let mut cluster = Cluster { nodes: [].into(), client: Client::new(&addresses, patient()) };
+    for id in [3, 2, 1] {
+        let mut options = ServeOptions::new(NodeId(id), (1..).map(NodeId).zip(addresses.clone()).collect(), "/data");
+        let disk = SimulatedDisk::new(0);
+        options.protocol = Some(protocol);
+        options.election_timeout *= if id == 1 { 2 } else { 40 };
         options.probe_period = Some(std::time::Duration::ZERO);
-    });
-    let shell = Shell::new(&cluster.nodes.values().map(|node| node.address().to_owned()).collect::<Vec<_>>());
+        options.wal.segment_bytes = 64 << 10;
+        options.wal.file_system = std::sync::Arc::new(disk.clone());
+        kv::initialize(options.clone()).await.unwrap();
+        cluster.nodes.insert(id, start_without_run(options, disk).await);
+    }
+    let shell = Shell::new(&addresses);
     assert_eq!(cluster.leader().await, 1);
     let copy = cluster.node(3).disk.after_power_loss();
 
@@ -71,7 +89,8 @@ async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol
     let client = cluster.client.clone();
     load.spawn(async move { while client.put("a", "").await.is_ok() {} });
     cluster.node(3).stop().await;
-    cluster.node(3).resume();
+    let disk = cluster.node(3).disk.after_power_loss();
+    *cluster.node(3) = start_without_run(cluster.nodes[&3].options.clone(), disk).await;
     for _ in 0..3 {
         let (members, output) = members(&shell).await;
         assert!(members.iter().all(|member| member["outdated"] == false), "{output}");

@@ -41,7 +41,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         (frame(b"PM"), "malformed handshake"),
         (frame(b"PMRP\x01\x01\0\0\x01\n"), "has a control character"),
         (frame(b"ETCD\x01\x01\0\0"), "not the protocol of proofmark"),
-        (frame(b"PMRK\x05\x06\0\0"), "node 1 speaks no later version of the protocol than 4"),
+        (frame(b"PMRK\x06\x07\0\0"), "node 1 speaks no later version of the protocol than 5"),
         (frame(b"PMRK\x01\x03\0\0"), "the client speaks only version 3 of the protocol"),
         (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
         (hello(protocol, None, peer(1)), "must name its cluster"),
@@ -56,8 +56,8 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         node.prints(cause).await;
         assert!(matches!(good.call(Request::Status.into()).await, Ok(Ok(Ok(_)))), "{cause}");
     }
-    // A later program offers more versions and appends fields. It is accepted with version 4.
-    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x05\0\0more")).await[4..6], [0, 4]);
+    // A later program offers more versions and appends fields. It is accepted with version 5.
+    assert_eq!(exchange(&at, &frame(b"PMRK\x01\x06\0\0more")).await[4..6], [0, 5]);
     Client::new([&at], patient()).put("a", "").await.unwrap();
     let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.unwrap();

@@ -61,6 +61,13 @@ fn init_is_no_setting() {
 }
 
 #[test]
+fn the_statement_about_a_copy_is_no_setting() {
+    let advice = "--copy-is-current once on the command line";
+    assert_refused(collect("--id 1", "COPY_IS_CURRENT=true", ""), &["PROOFMARK_COPY_IS_CURRENT", advice]);
+    assert_refused(file("copy-is-current = true"), &["HERE/node.toml:1:", advice]);
+}
+
+#[test]
 fn a_setting_of_security_is_never_ignored() {
     for name in ["CACERT", "CERT", "KEY", "ROLES", "LISTEN", "INSECURE", "CONFIG", "DATA_DIR", "RESTORE"] {
         assert_refused(collect("--id 1", &format!("{name}=\r"), ""), &[name, "is empty"]);

@@ -1,0 +1,142 @@
+//! A node refuses a copy of its directory, and stops if its peers know that it has gone back in time.
+
+use crate::cluster::{Cluster, Node, address, assert_has, ports};
+use crate::init::changes;
+use crate::process::Shell;
+use proofmark_impl::kv::Protocol;
+use proofmark_impl::wal::testing::SimulatedDisk;
+use rustix::process::Signal;
+use std::process::Command;
+
+fn run_script(shell: &Shell, script: &str) {
+    let status = Command::new("sh").args(["-ec", script]).current_dir(shell.directory.path()).status().unwrap();
+    assert!(status.success(), "{script}");
+}
+
+#[tokio::test]
+async fn a_copy_starts_only_after_a_statement_that_holds_once() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let serve = |directory| format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir {directory}");
+    let mut node = shell.start(&serve("data"));
+    shell.kv("put colour green").await;
+    node.stop(Signal::KILL).await;
+
+    run_script(&shell, "cp -a data copy");
+    let before = changes(&shell.directory.path().join("copy"));
+    let refusal = shell.run(&serve("copy"), 2).await;
+    assert!(refusal.contains("node-1 is a copy") && refusal.contains("with --copy-is-current"), "{refusal}");
+    shell.run("kv snapshot save saved --from copy/node-1", 0).await;
+    let mut in_environment = shell.start_after("export PROOFMARK_COPY_IS_CURRENT=true", &serve("copy"));
+    assert_eq!(in_environment.exit().await, Some(2));
+    assert_has(&in_environment.output(), "--copy-is-current once on the command line");
+    assert_eq!(changes(&shell.directory.path().join("copy")), before);
+
+    let state = |directory| format!("{} --copy-is-current", serve(directory));
+    assert_has(&shell.run(&state("missing"), 2).await, "has no data");
+    assert_has(&shell.run(&state("copy"), 0).await, "is now the directory of node 1");
+    assert_has(&shell.run(&state("copy"), 0).await, "is no copy");
+    run_script(&shell, "cp -a copy backup; mv copy renamed");
+    let mut node = shell.start(&serve("renamed"));
+    assert_eq!(shell.kv("get colour").await, "green\n");
+    node.stop(Signal::KILL).await;
+
+    assert_has(&shell.run(&serve("backup"), 2).await, "is a copy");
+    run_script(&shell, "cp -a backup/node-1 renamed");
+    assert_has(&shell.run(&serve("renamed"), 2).await, "files have been restored into the directory");
+}
+
+#[tokio::test]
+async fn one_statement_covers_all_nodes_of_a_trial() {
+    let shell = Shell::new(&[]);
+    let serve = format!("serve --cluster 2 --port {} --election-timeout 400ms", ports());
+    assert_has(&shell.run(&format!("{serve} --copy-is-current"), 2).await, "has no data");
+    shell.run(&format!("{serve} --init --data-dir original"), 0).await;
+    run_script(&shell, "cp -a original proofmark-data");
+    let mut refused = shell.start(&serve);
+    assert_ne!(refused.exit().await, Some(0));
+    assert_has(&refused.output(), "with --copy-is-current");
+    shell.run(&format!("{serve} --copy-is-current"), 0).await;
+    shell.start(&serve).prints("Ctrl-C").await;
+}
+
+/// Never change the sample to make this test pass.
+#[tokio::test]
+async fn a_stored_directory_keeps_its_origin_and_its_witness() {
+    let shell = Shell::new(&[]);
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/store/marked/outdated-node.tgz");
+    run_script(&shell, &format!("mkdir proofmark-data; tar -xzf '{sample}' -C proofmark-data"));
+    let serve = format!("serve --id 2 --peers 2={}", address());
+    assert_has(&shell.run(&serve, 2).await, "the log was written in another directory");
+    shell.run(&format!("{serve} --copy-is-current"), 0).await;
+    assert_has(&shell.run(&serve, 2).await, "node 1 knows a later state of node 2");
+    assert_has(&shell.run("kv snapshot save saved --from proofmark-data/node-2", 0).await, "revision 7");
+}
+
+/// Returns a stopped cluster in which only nodes 1 and 2 have the colour blue, and an earlier image of node 2's disk.
+/// Node 3 has seen nothing of node 2 that the image lacks.
+async fn cluster_with_old_image(protocol: Protocol) -> (Cluster, SimulatedDisk) {
+    let mut cluster = Cluster::start(protocol, 3, |_| {});
+    cluster.leader().await;
+    cluster.client.put("colour", "green").await.unwrap();
+    cluster.node(3).stop().await;
+    let image = cluster.node(2).disk.after_power_loss();
+    cluster.client.put("colour", "blue").await.unwrap();
+    cluster.node(2).stop().await;
+    cluster.node(1).stop().await;
+    (cluster, image)
+}
+
+fn start_from(cluster: &mut Cluster, id: u16, disk: SimulatedDisk) -> &mut Node {
+    *cluster.node(id) = Node::start(cluster.nodes[&id].options.clone(), disk);
+    cluster.node(id)
+}
+
+async fn assert_is_blue(cluster: &Cluster) {
+    assert_eq!(cluster.client.get("colour").await.unwrap().unwrap().value, "blue");
+}
+
+with_each_protocol!(a_node_that_has_gone_back_in_time_stops_for_good);
+async fn a_node_that_has_gone_back_in_time_stops_for_good(protocol: Protocol) {
+    let (mut cluster, image) = cluster_with_old_image(protocol).await;
+    let latest = cluster.node(2).disk.after_power_loss();
+    assert_has(&start_from(&mut cluster, 2, image.copy()).failure().await, "/data is a copy");
+
+    cluster.node(1).resume();
+    let failure = start_from(&mut cluster, 2, image).failure().await;
+    assert_has(&failure, "node 1 knows a later state of node 2");
+    assert_has(&failure, "remove the member and add one with a new ID");
+
+    // Without its witness, the node would elect a leader that lacks the write.
+    cluster.node(1).stop().await;
+    cluster.node(3).resume();
+    cluster.node(2).resume();
+    assert_eq!(cluster.node(2).failure().await, failure);
+
+    start_from(&mut cluster, 2, latest);
+    assert_is_blue(&cluster).await;
+}
+
+with_each_protocol!(a_peer_that_was_down_learns_the_evidence_from_another, paxos: deep);
+async fn a_peer_that_was_down_learns_the_evidence_from_another(protocol: Protocol) {
+    let (mut cluster, image) = cluster_with_old_image(protocol).await;
+    cluster.node(1).resume();
+    cluster.node(3).resume();
+    assert_is_blue(&cluster).await;
+    cluster.node(1).stop().await;
+    cluster.node(3).stop().await;
+
+    cluster.node(3).resume();
+    assert_has(&start_from(&mut cluster, 2, image).failure().await, "node 3 knows a later state of node 2");
+}
+
+/// The image continues with a peer that does not know better, and so gets further than the node had ever been.
+#[tokio::test]
+async fn later_writes_do_not_hide_that_a_node_has_gone_back() {
+    let (mut cluster, image) = cluster_with_old_image(Protocol::Raft).await;
+    cluster.node(3).resume();
+    start_from(&mut cluster, 2, image);
+    cluster.client.put("large", vec![0; 10_000]).await.unwrap();
+    cluster.node(1).resume();
+    assert_has(&cluster.node(2).failure().await, "node 1 knows a later state of node 2");
+}
