@@ -9,6 +9,9 @@
 //! and schedules every retry. One task runs it, turns its messages into calls of the resources, and gives it their
 //! results. Any error of `prepare` counts as an unknown result, so that resource gets an abort too.
 //!
+//! The coordinator never guesses an outcome. If its log does not prove one, the branch stays prepared, and
+//! [`resolve`](Coordinator::resolve), [`in_doubt`](Coordinator::in_doubt) and an error through `tracing` report it.
+//!
 //! Each call is a task of its own, so a resource that hangs delays only its own transactions. A call that fails or
 //! times out is like a lost or late message, which the protocol tolerates.
 //!
@@ -120,9 +123,11 @@ impl Coordinator {
     ///
     /// # Errors
     ///
-    /// Fails if the coordinator has stopped.
+    /// Fails with [`Error::InDoubt`] if only branches with an unknown outcome are left, or if the coordinator has
+    /// stopped.
     pub async fn resolve(&self) -> Result<(), Error> {
-        self.ask(Command::Resolve).await
+        let branches = self.ask(Command::Resolve).await?;
+        if branches.is_empty() { Ok(()) } else { Err(Error::InDoubt { branches }) }
     }
 
     /// Refuses new transactions, also from clones, waits for the running ones, and unlocks the directory.
@@ -161,6 +166,10 @@ pub struct Options {
     pub timeout: Duration,
     /// Time between two listings of a resource, after which failed commits and aborts are repeated. The default is 1 s.
     pub retry_interval: Duration,
+    /// Number of ranges of consecutive commits that a compaction of the log keeps; by default 16,384. Only an abort or
+    /// a restart ends a range. Older outcomes become unknown, except for unfinished commits. While a resource cannot be
+    /// listed, 64 times as many are kept.
+    pub history: usize,
     /// Settings of the log, which is compacted after about one segment of records. By default, a segment has 1 MiB.
     pub wal: wal::Options,
     /// Planted bug, if any.
@@ -184,6 +193,7 @@ impl Default for Options {
         Self {
             timeout: Duration::from_secs(10),
             retry_interval: Duration::from_secs(1),
+            history: 1 << 14,
             wal: wal::Options { segment_bytes: 1 << 20, ..wal::Options::default() },
             planted: Planted::none(),
         }
@@ -209,9 +219,12 @@ pub struct InDoubt {
     pub transaction: String,
     /// The outcome, if it is decided and durable.
     pub decision: Option<Decision>,
-    /// Whether another log has issued the name, or this log has issued it to another resource. This coordinator never
-    /// finishes such a transaction.
+    /// Whether another log or another copy of this one has issued the name, or this log has issued it to another
+    /// resource. This coordinator never finishes such a transaction.
     pub is_foreign: bool,
+    /// Whether the name is of this log or of a copy, but the log does not prove the outcome. The transaction stays
+    /// prepared until someone calls [`Resource::commit`] or [`Resource::abort`], or does the same at the resource.
+    pub is_unknown: bool,
 }
 
 const MAX_WAIT: Duration = Duration::from_hours(24);

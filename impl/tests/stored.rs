@@ -31,7 +31,8 @@ async fn a_directory_of_a_replicated_node_on_paxos_opens_whole() {
 
 #[tokio::test]
 async fn a_log_of_the_coordinator_finishes_its_transactions() {
-    // The commit of the first is in the log's snapshot, that of the second in a frame. The third has no decision.
+    // The commit of the first is in the log's snapshot, that of the second in a frame. The third has no record,
+    // which proves no abort: this version has dropped the commits that had ended, and the log may be an older copy.
     let name_of_log = "2pc_8eeca3f8f3427e4a";
     let [first, second, undecided] = [0, 61, 62].map(|number| format!("{name_of_log}_7c71360fd4640309_{number}_2"));
     let directory = copy_of("coordinator/f92a1dbb");
@@ -39,9 +40,13 @@ async fn a_log_of_the_coordinator_finishes_its_transactions() {
     let east = resources.add("east", Database::with_prepared([]));
     let west = resources.add("west", Database::with_prepared([&first, &second, &undecided]));
     let coordinator = Coordinator::open(directory.path(), &resources, coordinator::Options::default()).await.unwrap();
+    let message = timeout(PATIENCE, coordinator.resolve()).await.unwrap().unwrap_err().to_string();
+    assert!(message.contains(&format!("the outcome of `{undecided}` at `west`;")), "{message}");
+    assert_eq!(west.resource().names(), ([undecided.clone()].into(), [first, second].into()));
+
+    west.resource().abort(&undecided).await.unwrap();
     timeout(PATIENCE, coordinator.resolve()).await.unwrap().unwrap();
     assert_eq!(coordinator.in_doubt().await.unwrap(), []);
-    assert_eq!(west.resource().names(), (BTreeSet::new(), [first, second].into()));
 
     // The log goes on under its own name, and with new numbers.
     assert!(coordinator.commit([east.branch(()), west.branch(())]).await.unwrap().unfinished.is_empty());

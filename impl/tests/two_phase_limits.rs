@@ -7,8 +7,7 @@ use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time, Wait};
 use proofmark_impl::Planted;
 use proofmark_impl::two_phase::resources::{self, ResourceCoordinator};
 use proofmark_impl::two_phase::{
-    Config, CoordinatorConfig, Decision, Message, Node, Operation, ParticipantConfig, Record, Request, Timer,
-    TransactionId,
+    Config, CoordinatorConfig, Decision, Message, Node, Operation, ParticipantConfig, Request, Timer, TransactionId,
 };
 use std::collections::VecDeque;
 use std::io;
@@ -38,22 +37,27 @@ fn assert_linear_events_and_memory<T>(scenario: impl Fn(u64) -> (usize, T)) {
 }
 
 /// A log that is compacted whenever it has doubled.
-#[derive(Default)]
-struct Disk {
-    records: Vec<Record>,
+struct Disk<C: Core = Node> {
+    records: Vec<C::Record>,
     compacted: usize,
 }
 
-impl Disk {
+impl<C: Core> Default for Disk<C> {
+    fn default() -> Self {
+        Self { records: Vec::new(), compacted: 0 }
+    }
+}
+
+impl<C: Core> Disk<C> {
     fn compact(&mut self) {
-        Node::compact(&mut self.records);
+        C::compact(&mut self.records);
         self.records.shrink_to_fit();
         self.compacted = self.records.len();
     }
 }
 
-impl Log<Record> for Disk {
-    fn append(&mut self, records: &[Record]) -> io::Result<()> {
+impl<C: Core> Log<C::Record> for Disk<C> {
+    fn append(&mut self, records: &[C::Record]) -> io::Result<()> {
         self.records.extend_from_slice(records);
         Ok(())
     }
@@ -220,7 +224,7 @@ fn only_the_count_of_instructions_shows_a_planted_scan() {
 /// A coordinator of three resources that vote yes, and whose listings are too old to show anything.
 struct Resources {
     core: ResourceCoordinator,
-    disk: Disk,
+    disk: Disk<ResourceCoordinator>,
     answers: VecDeque<(NodeId, resources::Message)>,
     /// Whether [`ABSENT`] answers only prepares.
     is_cut: bool,
@@ -303,8 +307,10 @@ impl Resources {
         self.commit([NodeId(1), NodeId(2)], 1);
         self.answers.shrink_to_fit();
         self.disk.compact();
-        assert_eq!(self.disk.records.len(), 2);
-        assert_eq!(self.core.checkpoint(), [Record::Started { incarnation: 1 }]);
+        assert_eq!(self.disk.records.len(), 3);
+        let first = TransactionId { coordinator: COORDINATOR, incarnation: 1, number: 0 };
+        let commits = resources::Record::Commits { first, count: self.commits };
+        assert_eq!(self.core.checkpoint(), [resources::Record::Started { incarnation: 1 }, commits]);
         assert!(self.max_outputs <= 64, "a step has {} outputs", self.max_outputs);
         (self.events, self)
     }

@@ -144,7 +144,7 @@ fn problems() {
 fn two_phase_commit() {
     keeps_its_promises::<TwoPhase>();
     // A prime, so that every bug meets constants of all kinds.
-    every_so_many_keep::<TwoPhaseResources>(7);
+    every_so_many_keep::<TwoPhaseResources>(149);
 }
 
 #[test]

@@ -1,14 +1,17 @@
 //! The rules of the coordinator of resources that its model cannot express, and the cases that drivers rely on.
 
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
-use proofmark_protocols::two_phase::resources::{Config, Message, Request, ResourceCoordinator, Timer};
-use proofmark_protocols::two_phase::{Decision, Record, TransactionId};
+use proofmark_protocols::two_phase::resources::{Config, Message, Record, Request, ResourceCoordinator, Timer};
+use proofmark_protocols::two_phase::{Decision, TransactionId};
 use proptest::prelude::*;
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
 const COORDINATOR: NodeId = NodeId(0);
 const ONE: NodeId = NodeId(1);
 const TWO: NodeId = NodeId(2);
+const COMMIT: Option<Decision> = Some(Decision::Commit);
+const ABORT: Option<Decision> = Some(Decision::Abort);
 
 /// A coordinator of two resources, with a window of two commits.
 struct Host {
@@ -77,6 +80,38 @@ impl Host {
         self.request(&[ONE, TWO]);
         self.receive(ONE, Message::Yes { transaction });
         self.receive(TWO, Message::Yes { transaction })
+    }
+
+    /// Commits the next transaction, which both resources acknowledge.
+    fn finish(&mut self, transaction: TransactionId) {
+        self.commit(transaction);
+        for resource in [ONE, TWO] {
+            self.receive(resource, Message::Committed { transaction });
+        }
+    }
+
+    fn abort(&mut self, transaction: TransactionId) {
+        self.request(&[ONE, TWO]);
+        self.receive(ONE, Message::No { transaction });
+    }
+
+    /// Returns what the first resource is told when it lists each of the first `count` transactions.
+    fn outcomes(&mut self, count: u64) -> Vec<Option<Decision>> {
+        let outcome = |transaction| {
+            let step = self.receive(ONE, listed(&[transaction]));
+            let calls: Vec<_> = step.early.into_iter().chain(step.synced).map(|(_, call)| call).collect();
+            let outcome = match [Message::Commit { transaction }, Message::Abort { transaction }]
+                .map(|call| calls.contains(&call))
+            {
+                [true, false] => Some(Decision::Commit),
+                [false, true] => Some(Decision::Abort),
+                [false, false] => None,
+                [true, true] => panic!("{transaction} has two outcomes"),
+            };
+            assert_eq!(self.core.is_unknown(transaction), outcome.is_none());
+            outcome
+        };
+        (0..count).map(id).map(outcome).collect()
     }
 
     fn in_doubt(&self) -> Vec<(TransactionId, bool, Vec<NodeId>)> {
@@ -207,6 +242,54 @@ fn a_commit_waits_for_a_resource_that_is_no_longer_configured() {
     assert_eq!(Host::start(&host.core.checkpoint()).in_doubt(), [(id(0), true, vec![removed])]);
 }
 
+#[test]
+fn a_finished_transaction_that_is_listed_gets_its_outcome_again() {
+    let mut host = Host::start(&[]);
+    host.finish(id(0));
+    host.abort(id(1));
+    host.finish(id(2));
+    assert_eq!(host.outcomes(3), [COMMIT, ABORT, COMMIT]);
+    for records in [host.log.durable(), &host.core.checkpoint()] {
+        assert_eq!(Host::start(records).outcomes(4), [COMMIT, ABORT, COMMIT, ABORT]);
+    }
+}
+
+#[test]
+fn a_forgotten_outcome_is_unknown_but_an_unacknowledged_commit_is_never_forgotten() {
+    let mut host = Host::start(&[]);
+    host.abort(id(0));
+    host.commit(id(1));
+    host.finish(id(2));
+    host.abort(id(3));
+    host.finish(id(4));
+    host.core.forget_oldest(2);
+    assert_eq!(host.outcomes(5), [ABORT, COMMIT, COMMIT, ABORT, COMMIT]);
+
+    host.core.forget_oldest(1);
+    assert_eq!(host.outcomes(5), [None, COMMIT, None, ABORT, COMMIT]);
+    assert_eq!(Host::start(&host.core.checkpoint()).outcomes(5), [None, COMMIT, None, ABORT, COMMIT]);
+}
+
+/// The second transaction may commit after the third, so a gap in a backup proves as little as its end does.
+#[test]
+fn a_doubted_log_proves_only_the_commits_of_earlier_runs() {
+    let mut original = Host::start(&[]);
+    original.finish(id(0));
+    original.request(&[ONE, TWO]);
+    original.finish(id(2));
+
+    let mut copy = Host::start(&original.core.checkpoint());
+    let effects = copy.core.doubt_earlier_runs();
+    let before = TransactionId { incarnation: 2, ..id(0) };
+    assert_eq!(copy.carry_out(effects).records, [Record::Incomplete { before }]);
+    assert_eq!(copy.core.doubt_earlier_runs().writes(), 0);
+    assert_eq!(copy.outcomes(4), [COMMIT, None, COMMIT, None]);
+
+    let mut restarted = Host::start(&copy.core.checkpoint());
+    assert_eq!(restarted.outcomes(4), [COMMIT, None, COMMIT, None]);
+    assert_eq!(restarted.receive(ONE, listed(&[before])).early, [(ONE, Message::Abort { transaction: before })]);
+}
+
 fn any_input() -> impl Strategy<Value = Input<ResourceCoordinator>> {
     (0..12_u8, 1..3_u16, 0..4_u64).prop_map(|(kind, from, number)| {
         let (from, transaction) = (NodeId(from), id(number));
@@ -243,7 +326,23 @@ proptest! {
         let mut compacted = host.log.durable().to_vec();
         ResourceCoordinator::compact(&mut compacted);
         let recovered = Host::start(&compacted);
-        prop_assert_eq!(compacted.len(), 1 + recovered.in_doubt().len());
+        let others = compacted.iter().filter(|record| !matches!(record, Record::Commits { .. }));
+        prop_assert_eq!(others.count(), 1 + recovered.in_doubt().len());
         prop_assert_eq!(recovered.core, Host::start(host.log.durable()).core);
+    }
+
+    #[test]
+    fn commits_in_any_order_become_the_fewest_ranges(numbers in prop::collection::vec(0..24_u64, 0..30)) {
+        let mut records = vec![Record::Started { incarnation: 1 }];
+        for transaction in numbers.iter().copied().map(id) {
+            records.extend([Record::Committed { transaction, participants: vec![ONE] }, Record::Ended { transaction }]);
+        }
+        ResourceCoordinator::compact(&mut records);
+
+        let committed = BTreeSet::from_iter(numbers);
+        let ranges = committed.iter().filter(|&number| !committed.contains(&(number + 1))).count();
+        prop_assert_eq!(records.len(), 1 + ranges);
+        let expected: Vec<_> = (0..25).map(|n| if committed.contains(&n) { COMMIT } else { ABORT }).collect();
+        prop_assert_eq!(Host::start(&records).outcomes(25), expected);
     }
 }

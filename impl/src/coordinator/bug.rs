@@ -8,6 +8,10 @@ pub enum Bug {
     CommitBeforeSync,
     /// Compaction drops the commits that a resource has not acknowledged.
     CompactionLosesDecisions,
+    /// Compaction drops the commits that have ended, so they are presumed aborted.
+    CompactionLosesHistory,
+    /// A copy of a running coordinator's log counts as complete.
+    TrustsCopy,
     /// A transaction whose decision may be on the disk is reported as not committed.
     FailedSyncReportedAsAbort,
     /// A resource is listed only once, so a prepare that takes effect later stays for ever.

@@ -1,6 +1,6 @@
 //! The identity of a log, and the names of its transactions.
 //!
-//! Under presumed abort, a coordinator aborts each prepared transaction for which it has no record. So it must never
+//! A coordinator aborts a prepared transaction that its complete history of commits lacks. So it must never
 //! mistake another log's transaction for its own. A name is `2pc_LOG_START_NUMBER_RESOURCE`:
 //!
 //! | Part | Form | Tells apart |
@@ -32,7 +32,9 @@ pub(super) struct Catalog {
 pub(super) enum Origin {
     /// This log has issued the name, for this resource.
     ThisLog(TransactionId, NodeId),
-    /// Another log has issued it, or a run that this log does not know.
+    /// A run of this log has issued it, but these files do not have that run. So they may be an older copy.
+    OtherRun,
+    /// Another log has issued it.
     OtherLog,
     /// The name does not have the form that coordinators give.
     OtherProgram,
@@ -73,6 +75,7 @@ impl Catalog {
         match self.parse(name) {
             // The comparison covers the log's identity, and rejects other spellings of the numbers.
             Some((transaction, node)) if self.name(transaction, node) == name => Origin::ThisLog(transaction, node),
+            None if name.starts_with(&format!("{PREFIX}{:016x}_", self.log)) => Origin::OtherRun,
             _ if name.starts_with(PREFIX) => Origin::OtherLog,
             _ => Origin::OtherProgram,
         }
@@ -93,7 +96,7 @@ pub(super) const COORDINATOR: NodeId = NodeId(0);
 
 const PREFIX: &str = "2pc_";
 
-/// The number of starts after which an undecided transaction that no resource has listed counts as foreign.
+/// The number of starts after which the outcomes of a run are unknown, unless it has an unfinished commit.
 const REMEMBERED_STARTS: u64 = 10_000;
 
 #[cfg(test)]
@@ -125,7 +128,7 @@ mod tests {
         let name = "2pc_000000000000000a_000000000000000b_7_2";
         assert_eq!(catalog.origin(name), Origin::ThisLog(transaction(1, 7), NodeId(2)));
         assert_eq!(started(12, 11).origin(name), Origin::OtherLog);
-        assert_eq!(started(10, 12).origin(name), Origin::OtherLog);
+        assert_eq!(started(10, 12).origin(name), Origin::OtherRun);
         assert_eq!(catalog.origin(&name.replace("_7", "_07")), Origin::OtherLog);
         assert_eq!(catalog.origin(&format!("{name}_1")), Origin::OtherLog);
         assert_eq!(catalog.origin("payment 7"), Origin::OtherProgram);

@@ -1,20 +1,21 @@
 //! The task that runs the core, and connects it with the callers, the resources and the log.
 
 use super::caller::{Caller, Order};
-use super::catalog::{COORDINATOR, Catalog};
+use super::catalog::{COORDINATOR, Catalog, Origin};
 use super::link::{Answer, Calls, Failure, Link};
-use super::log::{DecisionLog, Effects, Output, Started, split};
+use super::log::{Checkpoint, DecisionLog, Effects, Output, Started, split};
 use super::recovered::{Listing, RecoveredCommits};
 use super::resource::Prepare;
 use super::timers::Timers;
 use super::{Branch, Bug, Committed, Error, InDoubt, OpenError, Options, Resources};
-use crate::two_phase::resources::{Message, Request, ResourceCoordinator, Timer};
-use crate::two_phase::{Decision, Record, TransactionId};
+use crate::two_phase::resources::{Message, Record, Request, ResourceCoordinator, Timer};
+use crate::two_phase::{Decision, TransactionId};
 use proofmark_core::{Core, Input, NodeId, Time};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use std::{io, mem, panic};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -24,7 +25,7 @@ use tokio::time::Instant;
 pub(super) enum Command {
     Commit { branches: Vec<Branch>, order: Order, reply: oneshot::Sender<Result<Committed, Error>> },
     InDoubt(oneshot::Sender<Vec<InDoubt>>),
-    Resolve(oneshot::Sender<()>),
+    Resolve(oneshot::Sender<Vec<InDoubt>>),
     Close,
 }
 
@@ -43,8 +44,8 @@ pub(super) struct Driver {
     recovered: RecoveredCommits,
     /// Number of calls of `resolve`. Each needs listings that began after it.
     round: u64,
-    /// The calls of `resolve` that wait, with their rounds.
-    resolvers: Vec<(u64, oneshot::Sender<()>)>,
+    /// The calls of `resolve` that wait, with their rounds. Each gets the branches whose outcome is unknown.
+    resolvers: Vec<(u64, oneshot::Sender<Vec<InDoubt>>)>,
 
     /// The log, unless the job in `disk` has it.
     log: Option<DecisionLog>,
@@ -52,6 +53,8 @@ pub(super) struct Driver {
     disk: JoinSet<(DecisionLog, io::Result<Vec<Output>>)>,
     /// The effects of the steps since the last job began. Their outputs wait for all records so far.
     batch: Effects,
+    /// The time from which the log's mark may be advanced again.
+    next_mark: Instant,
 
     is_closing: bool,
     failure: Arc<OnceLock<String>>,
@@ -99,6 +102,7 @@ impl Driver {
             log: Some(log),
             disk: JoinSet::new(),
             batch: Effects::none(),
+            next_mark: Instant::now() + MARK_INTERVAL,
             is_closing: false,
             failure,
         };
@@ -253,7 +257,13 @@ impl Driver {
     }
 
     fn handle_listing(&mut self, from: NodeId, round: u64, result: Result<Vec<String>, Failure>) {
-        if let Some(listing) = link(&mut self.links, from).handle_listing(round, result) {
+        let is_first = !self.links[&from].was_tried();
+        if let Ok(names) = &result {
+            self.look_for_other_runs(names);
+        }
+
+        let is_unknown = |transaction| self.core.is_unknown(transaction) && !self.callers.contains_key(&transaction);
+        if let Some(listing) = link(&mut self.links, from).handle_listing(round, result, is_unknown) {
             self.locate_recovered_commits(from, &listing);
             let transactions = listing.own.into_iter().collect();
             self.step(Input::Receive { from, message: Message::Listed { transactions } });
@@ -262,6 +272,29 @@ impl Driver {
             // A call of `resolve` came while this listing ran, and needs a later one.
             link(&mut self.links, from).list(self.round, &mut self.calls);
         }
+        if is_first && self.links.values().all(Link::was_tried) {
+            // The core repeats the withheld aborts after the next listing, which need not wait for the timer.
+            for (&node, link) in &mut self.links {
+                if node != from && link.unfinished().any(|transaction| transaction.incarnation < self.next.incarnation)
+                {
+                    link.list(self.round, &mut self.calls);
+                }
+            }
+        }
+    }
+
+    /// A run that the log does not have shows that the log may be an older one, even if its files do not.
+    fn look_for_other_runs(&mut self, names: &[String]) {
+        if names.iter().any(|name| self.catalog.origin(name) == Origin::OtherRun) {
+            let effects = self.core.doubt_earlier_runs();
+            self.batch = mem::take(&mut self.batch).then(effects);
+        }
+    }
+
+    /// Returns whether the abort of a transaction of an earlier run must wait, because a resource may yet show that the
+    /// log is an older one. To the core, that is a lost message.
+    fn withholds_abort(&self, transaction: TransactionId) -> bool {
+        transaction.incarnation < self.next.incarnation && !self.links.values().all(Link::was_tried)
     }
 
     fn locate_recovered_commits(&mut self, from: NodeId, listing: &Listing) {
@@ -298,15 +331,17 @@ impl Driver {
                 transaction: self.catalog.name(transaction, node),
                 decision,
                 is_foreign: false,
+                is_unknown: false,
             });
         }
         for link in self.links.values() {
-            for transaction in link.foreign.iter().cloned() {
+            for transaction in link.foreign.union(&link.unknown) {
                 found.push(InDoubt {
                     resource: link.target.name.to_string(),
-                    transaction,
+                    transaction: transaction.clone(),
                     decision: None,
-                    is_foreign: true,
+                    is_foreign: link.foreign.contains(transaction),
+                    is_unknown: link.unknown.contains(transaction),
                 });
             }
         }
@@ -322,8 +357,9 @@ impl Driver {
         let mut unfinished = self.links.values().flat_map(Link::unfinished).chain(remembered);
         if unfinished.all(|transaction| self.callers.contains_key(&transaction)) {
             let is_listed = |round| self.links.values().all(|link| link.listed_round >= Some(round));
-            for (_, reply) in self.resolvers.extract_if(.., |(round, _)| is_listed(*round)) {
-                let _ = reply.send(());
+            let done: Vec<_> = self.resolvers.extract_if(.., |(round, _)| is_listed(*round)).collect();
+            for (_, reply) in done {
+                let _ = reply.send(self.in_doubt().into_iter().filter(|branch| branch.is_unknown).collect());
             }
         }
     }
@@ -338,26 +374,38 @@ impl Driver {
     }
 
     /// Starts to write the batch, unless an earlier one is being written.
-    fn write_batch(&mut self, must_compact: bool) {
+    fn write_batch(&mut self, is_last: bool) {
         let Some(mut log) = self.log.take() else { return };
         let batch = mem::take(&mut self.batch);
-        let compacts = must_compact || log.needs_compaction();
-        if batch.writes() == 0 && !compacts {
+        let compacts = is_last || log.needs_compaction();
+        let advances_mark = log.is_ahead_of_mark() && Instant::now() >= self.next_mark;
+        if batch.writes() == 0 && !compacts && !advances_mark {
             // All earlier records are durable.
             self.log = Some(log);
             return self.carry_out(split(batch).1);
         }
 
-        let checkpoint = if compacts { Some(self.checkpoint()) } else { None };
+        let checkpoint = if compacts { Some(Checkpoint { records: self.checkpoint(), is_last }) } else { None };
+        if advances_mark {
+            self.next_mark = Instant::now() + MARK_INTERVAL;
+        }
         self.disk.spawn_blocking(move || {
-            let outputs = log.write(batch, checkpoint);
+            let mut outputs = log.write(batch, checkpoint);
+            if advances_mark {
+                outputs = outputs.and_then(|outputs| log.advance_mark().map(|()| outputs));
+            }
             (log, outputs)
         });
     }
 
-    fn checkpoint(&self) -> Vec<Record> {
+    fn checkpoint(&mut self) -> Vec<Record> {
+        // An absent resource may hold aborted branches, while its absence causes more aborts that would displace them.
+        let factor = if self.links.values().all(Link::is_listed) { 1 } else { HISTORY_FACTOR_DURING_ABSENCE };
+        self.core.forget_oldest(self.options.history.saturating_mul(factor));
+
         let mut records = self.core.checkpoint();
         mutate!(self.options, CompactionLosesDecisions => records.truncate(1));
+        mutate!(self.options, CompactionLosesHistory => records.retain(|kept| !matches!(kept, Record::Commits { .. })));
         records
     }
 
@@ -384,6 +432,9 @@ impl Driver {
     fn send(&mut self, to: NodeId, message: Message) {
         if to == COORDINATOR {
             return self.step(Input::Receive { from: to, message });
+        }
+        if matches!(message, Message::Abort { transaction } if self.withholds_abort(transaction)) {
+            return;
         }
         let link = link(&mut self.links, to);
         match message {
@@ -423,6 +474,11 @@ impl Driver {
 fn link(links: &mut BTreeMap<NodeId, Link>, node: NodeId) -> &mut Link {
     links.get_mut(&node).expect("the core knows only resources that were given")
 }
+
+/// The least time between two renames of the log's mark, by which it notices a backup that is restored over its files.
+const MARK_INTERVAL: Duration = Duration::from_secs(1);
+
+const HISTORY_FACTOR_DURING_ABSENCE: usize = 64;
 
 /// The core has timers, but never reads the clock.
 const NOW: Time = Time::from_nanos(0);

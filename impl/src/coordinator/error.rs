@@ -1,6 +1,6 @@
 //! Errors of the coordinator.
 
-use super::ResourceError;
+use super::{InDoubt, ResourceError};
 use crate::wal;
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -43,6 +43,14 @@ pub enum Error {
     Invalid {
         /// The mistake.
         problem: String,
+    },
+    /// [`resolve`](super::Coordinator::resolve) has finished all that it can, but the log does not prove the outcome of
+    /// these branches. They stay prepared until someone finishes them at their resources. The coordinator runs on.
+    #[error("the log does not prove the outcome of {}; {SETTLE_BY_HAND}", list(branches))]
+    #[non_exhaustive]
+    InDoubt {
+        /// The branches.
+        branches: Vec<InDoubt>,
     },
 }
 
@@ -93,6 +101,16 @@ impl From<wal::Error> for OpenError {
     }
 }
 
+/// Names the first few branches, and counts the rest.
+fn list(branches: &[InDoubt]) -> String {
+    let named = branches.iter().take(MAX_NAMED_BRANCHES);
+    let named: Vec<_> = named.map(|branch| format!("`{}` at `{}`", branch.transaction, branch.resource)).collect();
+    match branches.len() - named.len() {
+        0 => named.join(", "),
+        others => format!("{} and {others} more that `in_doubt` lists", named.join(", ")),
+    }
+}
+
 /// Returns the message for an error of the log. The log's own advice for damage assumes that it is replicated.
 fn describe(error: &wal::Error) -> String {
     let problem = match error {
@@ -104,3 +122,10 @@ fn describe(error: &wal::Error) -> String {
     };
     format!("{problem}; the decisions are lost, so finish the prepared transactions by hand, and use a new directory")
 }
+
+/// The next step for a branch whose outcome is unknown.
+pub(super) const SETTLE_BY_HAND: &str = "if a later copy of the log exists, open that; otherwise commit each such \
+                                         branch at its resource if your data shows that its transaction has committed \
+                                         at another, and abort it if not";
+
+const MAX_NAMED_BRANCHES: usize = 8;

@@ -2,17 +2,18 @@
 
 use super::ResourceError;
 use super::catalog::{Catalog, Origin};
+use super::error::SETTLE_BY_HAND;
 use super::recovered::Listing;
 use super::resource::{Call, Named, Prepare};
 use crate::two_phase::{Decision, TransactionId};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
-use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
+use std::{io, mem};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
@@ -29,12 +30,16 @@ pub(super) struct Link {
     pub(super) listed_round: Option<u64>,
     /// The names in that listing that this coordinator must not finish.
     pub(super) foreign: BTreeSet<String>,
+    /// The names in that listing whose outcome the log does not prove. Those of an unknown run are also foreign.
+    pub(super) unknown: BTreeSet<String>,
     /// Whether the last listing has failed. Only changes are logged.
     is_absent: bool,
 }
 
 #[derive(Default)]
 struct Unfinished {
+    /// Whether this run has asked the resource to prepare it.
+    is_asked: bool,
     /// Whether the resource has said that it is prepared, by a vote or in a listing.
     is_prepared: bool,
     decision: Option<Decision>,
@@ -67,12 +72,13 @@ impl Link {
             finished_during_listing: None,
             listed_round: None,
             foreign: BTreeSet::new(),
+            unknown: BTreeSet::new(),
             is_absent: false,
         }
     }
 
     pub(super) fn prepare(&mut self, transaction: TransactionId, work: Prepare, deadline: Instant, calls: &mut Calls) {
-        self.unfinished.insert(transaction, Unfinished { has_call: true, ..Unfinished::default() });
+        self.unfinished.insert(transaction, Unfinished { is_asked: true, has_call: true, ..Unfinished::default() });
         let node = self.node;
         let call = work(self.catalog.name(transaction, node));
         calls.spawn(async move { Answer::Vote { node, transaction, result: guarded(call, deadline).await } });
@@ -149,7 +155,12 @@ impl Link {
     }
 
     /// Takes the result of a listing, and returns this log's transactions in it if it has succeeded.
-    pub(super) fn handle_listing(&mut self, round: u64, result: Result<Vec<String>, Failure>) -> Option<Listing> {
+    pub(super) fn handle_listing(
+        &mut self,
+        round: u64,
+        result: Result<Vec<String>, Failure>,
+        is_unknown: impl Fn(TransactionId) -> bool,
+    ) -> Option<Listing> {
         let finished = self.finished_during_listing.take().unwrap_or_default();
         match (&result, self.is_absent) {
             (Err(Failure { cause, .. }), false) => {
@@ -162,17 +173,39 @@ impl Link {
         let names = result.ok()?;
         self.listed_round = Some(round);
 
+        let reported = mem::take(&mut self.unknown);
         let mut listing = self.classify(names);
         listing.own.retain(|transaction| !finished.contains(transaction));
+        for transaction in listing.own.extract_if(.., |&transaction| is_unknown(transaction)) {
+            self.unknown.insert(self.catalog.name(transaction, self.node));
+        }
+        for transaction in self.unknown.difference(&reported) {
+            tracing::error!(
+                resource = &*self.target.name,
+                transaction,
+                "the log does not prove the outcome of a prepared branch, so it stays in doubt; {SETTLE_BY_HAND}"
+            );
+        }
+
         // A call that has failed may have taken effect nevertheless. The core remembers the commits that it still owes.
         self.unfinished.retain(|transaction, unfinished| {
-            let is_waiting = unfinished.has_call || unfinished.decision.is_none();
+            let is_waiting = unfinished.has_call || (unfinished.is_asked && unfinished.decision.is_none());
             is_waiting || listing.own.contains(transaction)
         });
         for &transaction in &listing.own {
             self.unfinished.entry(transaction).or_default().is_prepared = true;
         }
         Some(listing)
+    }
+
+    /// Returns whether the last listing has succeeded.
+    pub(super) fn is_listed(&self) -> bool {
+        self.listed_round.is_some() && !self.is_absent
+    }
+
+    /// Returns whether any listing has succeeded or failed.
+    pub(super) fn was_tried(&self) -> bool {
+        self.listed_round.is_some() || self.is_absent
     }
 
     /// Returns the transactions that the resource may hold.
@@ -195,6 +228,10 @@ impl Link {
                 Origin::ThisLog(transaction, node) if node == self.node => drop(listing.own.insert(transaction)),
                 Origin::ThisLog(transaction, node) => {
                     listing.of_others.push((transaction, node));
+                    self.foreign.insert(name);
+                }
+                Origin::OtherRun => {
+                    self.unknown.insert(name.clone());
                     self.foreign.insert(name);
                 }
                 Origin::OtherLog => drop(self.foreign.insert(name)),

@@ -1,13 +1,20 @@
 //! The log of decisions.
 //!
-//! Each frame of the write-ahead log, and its snapshot, has the bytes `2PC`, the version 1 as a byte, and an [`Entry`]
+//! Each frame of the write-ahead log, and its snapshot, has the bytes `2PC`, the version 2 as a byte, and an [`Entry`]
 //! in postcard's format. A catalog replaces the earlier ones, and records add to the earlier ones. Each start writes a
 //! catalog, in the same frame as the core's record of that start.
+//!
+//! Two kinds of log do not prove that a transaction without a record has aborted. The frame of their next start
+//! records that, so that all later starts know it.
+//!
+//! - A copy, unless its last run was closed: that run may have committed more. The original's later runs have other
+//!   names, which the copy never takes for its own.
+//! - A log of version 1, whose entries lack `is_last`. Its checkpoints have dropped the commits that had ended, and
+//!   the frames do not show which transactions had begun by then. It also cannot tell whether it is a copy.
 
 use super::catalog::{COORDINATOR, Catalog};
-use super::{OpenError, Options};
-use crate::two_phase::Record;
-use crate::two_phase::resources::{Config, ResourceCoordinator};
+use super::{Bug, OpenError, Options};
+use crate::two_phase::resources::{Config, Record, ResourceCoordinator};
 use crate::wal;
 use proofmark_core::{Core, Log, MemoryLog, NodeId, Wait};
 use serde::{Deserialize, Serialize};
@@ -28,6 +35,15 @@ pub(super) struct DecisionLog {
     /// Size of the snapshot.
     snapshot_bytes: u64,
     segment_bytes: u64,
+    /// Whether a frame was written since the mark of the write-ahead log last advanced.
+    is_ahead_of_mark: bool,
+}
+
+/// Records that replace the log.
+pub(super) struct Checkpoint {
+    pub(super) records: Vec<Record>,
+    /// Whether the coordinator closes, and decides nothing more.
+    pub(super) is_last: bool,
 }
 
 /// A core that has started, and whose start is durable.
@@ -45,27 +61,44 @@ pub(super) struct Started {
 struct Entry<C, R> {
     catalog: Option<C>,
     records: R,
+    /// Whether the run has ended with this entry.
+    is_last: bool,
+}
+
+/// All entries of a log, combined.
+#[derive(Default)]
+struct Contents {
+    catalog: Option<Catalog>,
+    records: Vec<Record>,
+    /// Whether the last run has been closed.
+    is_closed: bool,
+    /// Whether the last run has written version 1.
+    is_version_1: bool,
 }
 
 impl DecisionLog {
     /// Opens or creates a log, and starts the core from it.
     pub(super) fn start(directory: &Path, resources: &[Arc<str>], options: &Options) -> Result<Started, OpenError> {
-        let (wal, recovered) = wal::Wal::open(directory, options.wal.clone())?;
-        let (mut catalog, mut records) = (None, Vec::new());
+        let (wal, recovered) = wal::Wal::open_even_if_copied(directory, options.wal.clone())?;
+        let mut contents = Contents::default();
         for bytes in recovered.snapshot.iter().chain(&recovered.frames) {
-            let entry = decode(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;
-            catalog = entry.catalog.or(catalog);
-            records.extend(entry.records);
+            contents.add(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;
         }
+        let Contents { catalog, records, is_closed, is_version_1 } = contents;
         let random = || options.wal.file_system.random();
         let mut catalog = catalog.unwrap_or_else(|| Catalog::new(random()));
 
         let nodes: Option<Vec<_>> = resources.iter().map(|name| catalog.add_resource(name)).collect();
         let nodes = nodes.ok_or_else(|| OpenError::Invalid { problem: TOO_MANY_RESOURCES.to_owned() })?;
 
-        let (core, effects) = ResourceCoordinator::recover(&core_config(&nodes, options), &records);
+        let (mut core, mut effects) = ResourceCoordinator::recover(&core_config(&nodes, options), &records);
+        let mut stale_copy = wal.copy_evidence().filter(|_| !is_closed);
+        mutate!(options, TrustsCopy => stale_copy = None);
+        if stale_copy.is_some() || is_version_1 {
+            effects = effects.then(core.doubt_earlier_runs());
+        }
         let (start, outputs) = split(effects);
-        let [Record::Started { incarnation }] = start[..] else { unreachable!("a coordinator records each start") };
+        let [Record::Started { incarnation }, ..] = start[..] else { unreachable!("a coordinator records each start") };
         let mut needed_starts = BTreeSet::new();
         for commit in core.in_doubt() {
             if let Some(&missing) = commit.waits_for.iter().find(|node| !nodes.contains(node)) {
@@ -82,9 +115,20 @@ impl DecisionLog {
             frame_bytes: recovered.frames.iter().map(|frame| frame.len() as u64).sum(),
             snapshot_bytes: recovered.snapshot.map_or(0, |snapshot| snapshot.len() as u64),
             segment_bytes: options.wal.segment_bytes.min(wal::MAX_SEGMENT_BYTES),
+            is_ahead_of_mark: false,
         };
         log.append_entry(Some(&catalog), &start)?;
         log.wal.sync()?;
+        if let Some(evidence) = stale_copy {
+            tracing::warn!(
+                directory = %directory.display(),
+                %evidence,
+                "the log is a copy and may lack commits, so no branch of an earlier run is presumed aborted; call \
+                 `resolve` to learn which stay in doubt"
+            );
+        }
+        // The log now records what it may lack, so these files can become the original.
+        unless_full(log.wal.accept_copy())?;
         Ok(Started { log, catalog, core, incarnation, nodes, outputs })
     }
 
@@ -93,11 +137,21 @@ impl DecisionLog {
         self.frame_bytes >= self.segment_bytes.max(self.snapshot_bytes)
     }
 
+    pub(super) fn is_ahead_of_mark(&self) -> bool {
+        self.is_ahead_of_mark
+    }
+
+    /// Lets the next start notice it if these files are overwritten with an earlier copy.
+    pub(super) fn advance_mark(&mut self) -> io::Result<()> {
+        self.is_ahead_of_mark = false;
+        unless_full(self.wal.advance_mark()).map_err(io::Error::other)
+    }
+
     /// Makes a batch durable, and returns its outputs. A checkpoint replaces the log and the batch's records, unless
     /// the disk is too full for it.
-    pub(super) fn write(&mut self, batch: Effects, checkpoint: Option<Vec<Record>>) -> io::Result<Vec<Output>> {
+    pub(super) fn write(&mut self, batch: Effects, checkpoint: Option<Checkpoint>) -> io::Result<Vec<Output>> {
         let Some(checkpoint) = checkpoint else { return batch.release(self) };
-        let snapshot = encode(Some(&self.catalog), &checkpoint);
+        let snapshot = encode(Some(&self.catalog), &checkpoint.records, checkpoint.is_last);
         self.frame_bytes = 0;
         self.snapshot_bytes = snapshot.len() as u64;
         match self.wal.begin_snapshot().and_then(|writer| writer.write(&snapshot)) {
@@ -111,9 +165,29 @@ impl DecisionLog {
     }
 
     fn append_entry(&mut self, catalog: Option<&Catalog>, records: &[Record]) -> Result<(), wal::Error> {
-        let frame = encode(catalog, records);
+        let frame = encode(catalog, records, false);
         self.wal.append(&frame)?;
         self.frame_bytes += frame.len() as u64;
+        self.is_ahead_of_mark = true;
+        Ok(())
+    }
+}
+
+impl Contents {
+    fn add(&mut self, bytes: &[u8]) -> Result<(), String> {
+        let entry: postcard::Result<Entry<Catalog, Vec<Record>>> = match bytes.strip_prefix(MAGIC) {
+            Some([1, entry @ ..]) => {
+                postcard::from_bytes(entry).map(|(catalog, records)| Entry { catalog, records, is_last: false })
+            }
+            Some([VERSION, entry @ ..]) => postcard::from_bytes(entry),
+            _ => return Err("an entry has an unknown header".to_owned()),
+        };
+        let entry = entry.map_err(|error| format!("an entry cannot be decoded ({error})"))?;
+
+        self.catalog = entry.catalog.or(self.catalog.take());
+        self.records.extend(entry.records);
+        self.is_closed = entry.is_last;
+        self.is_version_1 = bytes[MAGIC.len()] == 1;
         Ok(())
     }
 }
@@ -142,14 +216,19 @@ fn core_config(resources: &[NodeId], options: &Options) -> Config {
     config
 }
 
-fn encode(catalog: Option<&Catalog>, records: &[Record]) -> Vec<u8> {
-    postcard::to_extend(&Entry { catalog, records }, HEADER.to_vec()).expect("an entry can be encoded")
+fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool) -> Vec<u8> {
+    let header = [MAGIC, &[VERSION]].concat();
+    postcard::to_extend(&Entry { catalog, records, is_last }, header).expect("an entry can be encoded")
 }
 
-fn decode(bytes: &[u8]) -> Result<Entry<Catalog, Vec<Record>>, String> {
-    let entry = bytes.strip_prefix(HEADER).ok_or("an entry has an unknown header")?;
-    postcard::from_bytes(entry).map_err(|error| format!("an entry cannot be decoded ({error})"))
+/// Ignores a full disk, after which the log is still usable.
+fn unless_full(result: Result<(), wal::Error>) -> Result<(), wal::Error> {
+    match result {
+        Err(error) if error.is_full() => Ok(()),
+        result => result,
+    }
 }
 
-const HEADER: &[u8] = b"2PC\x01";
+const MAGIC: &[u8] = b"2PC";
+const VERSION: u8 = 2;
 const TOO_MANY_RESOURCES: &str = "one log can have at most 65,535 names of resources";

@@ -1,12 +1,13 @@
 //! The commits of earlier runs, and the guard against swapped addresses.
 //!
 //! A resource confirms the commit of a transaction that it does not have. If its address has changed to that of another
-//! server, the core would forget the decision, and later abort the branch by presumption. So a recovered commit is sent
-//! only if its resource has listed it, or if all resources have been listed and no recovered commit was seen only in
-//! the wrong place. To the core, a commit that is not sent is a lost message.
+//! server, the commit would end while its branch is prepared: `resolve` would not wait for it, and only the bounded
+//! history would keep it. So a recovered commit is sent only if its resource has listed it, or if all resources have
+//! been listed and no recovered commit was seen only in the wrong place. To the core, a commit that is not sent is a
+//! lost message.
 //!
 //! A commit that was seen in the wrong place waits for its own resource to list it, even if it vanishes from the other.
-//! Otherwise the decision would be lost while only one of two addresses is mended, and no resource reaches its server.
+//! Otherwise it would end while only one of two addresses is mended, and no resource reaches its server.
 
 use crate::two_phase::TransactionId;
 use crate::two_phase::resources::InDoubt;
@@ -31,7 +32,7 @@ pub(super) struct RecoveredCommits {
 /// This log's transactions in one listing.
 #[derive(Default)]
 pub(super) struct Listing {
-    /// The transactions of the listed resource.
+    /// The transactions of the listed resource, except those whose outcome is unknown.
     pub(super) own: BTreeSet<TransactionId>,
     /// The transactions of other resources.
     pub(super) of_others: Vec<(TransactionId, NodeId)>,

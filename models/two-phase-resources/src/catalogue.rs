@@ -21,6 +21,14 @@ pub enum Bug {
     CheckpointDropsPartialCommits,
     /// A checkpoint lacks the incarnation.
     CheckpointDropsIncarnation,
+    /// As in the paper, a listed transaction is aborted unless it is undecided or awaits an acknowledgement.
+    PresumesAbort,
+    /// The history still counts as complete when commits have been dropped from it.
+    ForgetsSilently,
+    /// The history of a checkpoint always counts as complete.
+    CheckpointDropsDoubt,
+    /// A restored log does not show that it is a copy.
+    CopyUnnoticed,
 }
 
 impl Catalogued for TwoPhaseResources {
@@ -38,11 +46,35 @@ impl Catalogued for TwoPhaseResources {
             .killed_by(TERMINATION)
             .lesson("only a listing finds a prepared transaction that was undecided at a crash"),
         Mutant::new("checkpoint-drops-partial-commits", Bug::CheckpointDropsPartialCommits)
-            .killed_by(AGREEMENT)
+            .killed_by(ANNOUNCED_COMMIT_IS_DURABLE)
             .lesson("a checkpoint keeps a commit until the last resource has acknowledged it"),
         Mutant::new("checkpoint-drops-incarnation", Bug::CheckpointDropsIncarnation)
             .killed_by(NO_ID_USED_TWICE)
             .lesson("a checkpoint keeps the incarnation, even if no transaction is in doubt"),
+        Mutant::new("presumes-abort-after-failover", Bug::PresumesAbort)
+            .at("failover")
+            .killed_by(AGREEMENT)
+            .lesson("a resource can lose a commit that it has acknowledged, so the coordinator must not forget it"),
+        Mutant::new("presumes-abort-after-wrong-server", Bug::PresumesAbort)
+            .at("wrong-server")
+            .killed_by(AGREEMENT)
+            .lesson("any server acknowledges a commit that it does not have, so an acknowledgement proves nothing"),
+        Mutant::new("presumes-abort-after-restore", Bug::PresumesAbort)
+            .at("older-log")
+            .killed_by(AGREEMENT)
+            .lesson("a backup of the log lacks later commits, so a missing record proves no abort"),
+        Mutant::new("forgets-silently", Bug::ForgetsSilently)
+            .at("forgetful")
+            .killed_by(AGREEMENT)
+            .lesson("a commit that is dropped from the history becomes unknown, not aborted"),
+        Mutant::new("checkpoint-drops-doubt", Bug::CheckpointDropsDoubt)
+            .at("older-log")
+            .killed_by(AGREEMENT)
+            .lesson("a restored log lacks commits for ever, not only at its first start"),
+        Mutant::new("copy-unnoticed", Bug::CopyUnnoticed)
+            .at("older-log")
+            .killed_by(AGREEMENT)
+            .lesson("an older log that cannot be told from the current one defeats the protocol"),
         Mutant::new("acknowledgement-ignored", Bug::Never(Guard::CommittedSent))
             .killed_by(TERMINATION)
             .lesson("a coordinator that ignores acknowledgements can never forget a commit"),
@@ -67,9 +99,19 @@ impl Catalogued for TwoPhaseResources {
         Mutant::new("drop-listed-is-not-committed", Bug::Drop(Guard::ListedIsNotCommitted))
             .killed_by(AGREEMENT)
             .lesson("a listed transaction must not be aborted if the coordinator has committed it"),
-        Mutant::new("drop-committed-sent", Bug::Drop(Guard::CommittedSent))
+        Mutant::new("drop-history-is-complete", Bug::Drop(Guard::HistoryIsComplete))
+            .at("forgetful")
             .killed_by(NO_ABORT_IF_COMMIT_POSSIBLE)
-            .lesson("a commit that is forgotten too early is presumed aborted at the next listing"),
+            .lesson("a transaction that is older than the history stays in doubt"),
+        Mutant::new("drop-listed-is-committed", Bug::Drop(Guard::ListedIsCommitted))
+            .killed_by(AGREEMENT)
+            .lesson("presuming a commit is a guess too"),
+        Mutant::new("drop-listed-is-acknowledged", Bug::Drop(Guard::ListedIsAcknowledged))
+            .killed_by(ANNOUNCED_COMMIT_IS_DURABLE)
+            .lesson("a commit in the history may still wait for its sync"),
+        Mutant::new("drop-committed-sent", Bug::Drop(Guard::CommittedSent))
+            .killed_by(ANNOUNCED_COMMIT_IS_DURABLE)
+            .lesson("a commit keeps its record, however old, until it is acknowledged"),
         Mutant::new("drop-prepare-sent", Bug::Drop(Guard::PrepareSent))
             .killed_by(AGREEMENT)
             .lesson("only the resources that were asked take part"),
@@ -86,10 +128,15 @@ impl Catalogued for TwoPhaseResources {
 
     fn constants() -> Vec<Constant> {
         let constant = |name, most, about| Constant { name, domain: Domain::Integer(1, most), about };
+        let switch = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
             constant("resources", 4, "how many resources there are"),
             constant("transactions", 4, "how many transactions there may be"),
             constant("crashes", 3, "how many times the coordinator may crash"),
+            switch("forget", "whether the coordinator may drop commits from its history, and doubt it"),
+            switch("reappear", "whether a finished transaction may be prepared again at a resource"),
+            switch("wrong_server", "whether another server may acknowledge the commits of a resource"),
+            switch("restore", "whether the coordinator may start from a backup of its log"),
         ]
     }
 
@@ -100,19 +147,42 @@ impl Catalogued for TwoPhaseResources {
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {
         let [resources, transactions, crashes] =
             ["resources", "transactions", "crashes"].map(|name| constants.number(name));
-        Ok(Self { resources, transactions, crashes, bug })
+        let [forget, reappear, wrong_server, restore] =
+            ["forget", "reappear", "wrong_server", "restore"].map(|name| constants.is(name));
+        Ok(Self { resources, transactions, crashes, forget, reappear, wrong_server, restore, bug })
     }
 }
 
-const DEFAULTS: &str = "resources=2 transactions=1 crashes=1";
+const DEFAULTS: &str =
+    "resources=2 transactions=1 crashes=1 forget=false reappear=false wrong_server=false restore=false";
 
 const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
-        .counts(Counts { generated: 7_782, distinct: 1_068, depth: 20 })
+        .counts(Counts { generated: 6_316, distinct: 894, depth: 18 })
         .about("one transaction, and a crash"),
     BoundRow::new("two-transactions")
         .set("resources=1 transactions=2 crashes=2")
-        .counts(Counts { generated: 71_206, distinct: 10_238, depth: 25 })
+        .counts(Counts { generated: 53_044, distinct: 8_030, depth: 22 })
         .about("two transactions and two crashes, for delayed end records and the IDs of several incarnations"),
+    BoundRow::new("failover")
+        .set("reappear=true")
+        .counts(Counts { generated: 20_836, distinct: 2_738, depth: 20 })
+        .about("a committed or aborted transaction is prepared again"),
+    BoundRow::new("wrong-server")
+        .set("wrong_server=true")
+        .counts(Counts { generated: 17_532, distinct: 1_974, depth: 19 })
+        .about("another server acknowledges a commit"),
+    BoundRow::new("older-log")
+        .set("restore=true")
+        .counts(Counts { generated: 42_238, distinct: 5_651, depth: 21 })
+        .about("a backup of the log is restored, before or after a crash"),
+    BoundRow::new("forgetful")
+        .set("forget=true reappear=true wrong_server=true")
+        .counts(Counts { generated: 259_478, distinct: 23_331, depth: 22 })
+        .about("both faults of resources, with a history that drops commits"),
     BoundRow::new("deep").set("transactions=2").about("two transactions of two resources, and a crash"),
+    BoundRow::new("all-faults")
+        .set("resources=1 transactions=2 forget=true reappear=true wrong_server=true restore=true")
+        .deep()
+        .about("two transactions, and every fault"),
 ];

@@ -47,6 +47,7 @@ impl TwoPhaseResources {
         // The same write has the end records of the commits that were forgotten since the last one.
         after.written.commits.retain(|earlier, _| s.committed.contains_key(earlier));
         after.written.commits.insert(id, votes.asked);
+        after.written.history.commits.insert(id);
         Ok(after)
     }
 
@@ -72,7 +73,7 @@ impl TwoPhaseResources {
         Ok(after)
     }
 
-    /// The coordinator receives an acknowledgement. It forgets the commit once every resource has acknowledged it.
+    /// The coordinator receives an acknowledgement. Once it has all of them, only its history keeps the commit.
     ///
     /// `actions` lists this action only for an acknowledgement that the coordinator still awaits.
     pub(super) fn acknowledge(&self, s: &State, resource: usize, id: Id) -> Result<State, Guard> {
@@ -86,18 +87,34 @@ impl TwoPhaseResources {
         Ok(after)
     }
 
-    /// The coordinator presumes the abort of a listed transaction about which it has no information. The listing takes
-    /// the place of the paper's inquiry.
-    ///
-    /// The listing may be so old that the transaction has committed and ended since. The abort then has no effect.
+    /// The coordinator presumes the abort of a listed transaction that its history proves not to have committed. The
+    /// listing takes the place of the paper's inquiry.
     ///
     /// `actions` lists this action only if the resource has sent `Listed` for the transaction.
     pub(super) fn resolve(&self, s: &State, resource: usize, id: Id) -> Result<State, Guard> {
         self.require(!s.undecided.contains_key(&id), Guard::ListedIsDecided)?;
-        self.require(!s.committed.contains_key(&id), Guard::ListedIsNotCommitted)?;
+        let mut is_committed = s.written.history.commits.contains(&id);
+        let mut is_complete = id >= s.written.history.complete_from;
+        mutate!(self, PresumesAbort => (is_committed, is_complete) = (s.committed.contains_key(&id), true));
+        self.require(!is_committed, Guard::ListedIsNotCommitted)?;
+        self.require(is_complete, Guard::HistoryIsComplete)?;
 
         let mut after = s.clone();
         after.messages.insert(Message(Kind::Abort, resource, id));
+        Ok(after)
+    }
+
+    /// The coordinator commits a listed transaction again, although the resource has acknowledged it. That shows that
+    /// the record is durable. If the listing is merely old, the commit has no effect.
+    ///
+    /// `actions` lists this action only if the resource has sent `Listed` for the transaction.
+    pub(super) fn recommit(&self, s: &State, resource: usize, id: Id) -> Result<State, Guard> {
+        let is_awaited = s.committed.get(&id).is_some_and(|awaited| awaited.contains(resource));
+        self.require(s.written.history.commits.contains(&id), Guard::ListedIsCommitted)?;
+        self.require(!is_awaited, Guard::ListedIsAcknowledged)?;
+
+        let mut after = s.clone();
+        after.messages.insert(Message(Kind::Commit, resource, id));
         Ok(after)
     }
 }

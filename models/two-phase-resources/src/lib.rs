@@ -9,6 +9,9 @@
 //! - It ignores an abort of a transaction that is not prepared, so a prepare can take effect after its abort.
 //! - It acknowledges a commit of a transaction that is not prepared, since it keeps no outcomes.
 //!
+//! The paper's coordinator forgets a commit once it is acknowledged, which is wrong after the faults in `faults.rs`.
+//! Ours keeps a [`History`] of commits, presumes an abort only where that is complete, and leaves the rest in doubt.
+//!
 //! `coordinator.rs` and `resources.rs` have the actions of the protocol, and `log.rs` has syncs, checkpoints and
 //! recovery. The coordinator takes steps while its log syncs, and logs the end of a commit only with the next commit.
 //! Those rules involve several transactions, so the model has any number of them.
@@ -26,6 +29,7 @@
 
 mod catalogue;
 mod coordinator;
+mod faults;
 mod log;
 mod picture;
 mod properties;
@@ -43,6 +47,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The constants, and the bug planted in the model, if any.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a constant of the model")]
 pub struct TwoPhaseResources {
     /// Number of resources.
     pub resources: usize,
@@ -50,6 +55,14 @@ pub struct TwoPhaseResources {
     pub transactions: usize,
     /// Maximum number of the coordinator's crashes.
     pub crashes: usize,
+    /// Whether the coordinator may drop commits from its history, and doubt that it is complete.
+    pub forget: bool,
+    /// Whether a finished transaction may be prepared again at a resource, once.
+    pub reappear: bool,
+    /// Whether another server may acknowledge the commits of a resource.
+    pub wrong_server: bool,
+    /// Whether the coordinator may start from a backup of its log, once.
+    pub restore: bool,
     /// The bug.
     pub bug: Option<Bug>,
 }
@@ -73,6 +86,14 @@ pub struct State {
     pub phases: BTreeMap<(usize, Id), Phase>,
     /// The messages that have been sent.
     pub messages: BTreeSet<Message>,
+    /// The outcomes that resources have lost. Only the properties read them.
+    undone: BTreeMap<(usize, Id), Phase>,
+    /// The backup of the log, until it is restored.
+    backup: Option<Log>,
+    /// Whether the backup has been restored.
+    is_restored: bool,
+    /// Whether any fault of `faults.rs` has occurred.
+    has_fault: bool,
     /// Number of transactions so far.
     begun: usize,
     /// Number of crashes so far.
@@ -100,6 +121,20 @@ pub struct Log {
     pub incarnation: u64,
     /// The commits without a record of their end, each with the resources that its record names.
     pub commits: BTreeMap<Id, BitSet>,
+    /// The outcomes. The coordinator's memory always has those of the written log.
+    pub history: History,
+    /// Whether the files are a copy, which no start has recorded yet.
+    pub is_copy: bool,
+}
+
+/// The commits that the coordinator knows, whether or not they have ended.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct History {
+    /// The committed transactions.
+    pub commits: BTreeSet<Id>,
+    /// The ID from which `commits` lacks no commit.
+    pub complete_from: Id,
 }
 
 /// A message between the coordinator and a resource, about a transaction.
@@ -160,6 +195,20 @@ pub enum Action {
     RollbackPrepared(usize, Id),
     /// A resource lists its prepared transactions.
     List(usize),
+    /// The coordinator commits a transaction that a resource has listed after its acknowledgement.
+    Recommit(usize, Id),
+    /// The coordinator writes a checkpoint without the acknowledged commits up to this one.
+    Forget(Id),
+    /// The coordinator stops presuming aborts in earlier incarnations.
+    Doubt,
+    /// A finished transaction is prepared again at a resource.
+    Reappear(usize, Id),
+    /// Another server acknowledges a commit in place of a resource.
+    AnswerForAnother(usize, Id),
+    /// The operator copies the coordinator's log.
+    BackUp,
+    /// The coordinator starts from that copy.
+    Restore,
 }
 
 guards! {
@@ -174,8 +223,14 @@ guards! {
     CommitDurable = "commit-durable",
     /// The coordinator is not collecting votes for the listed transaction.
     ListedIsDecided = "listed-is-decided",
-    /// The coordinator remembers no commit of the listed transaction.
+    /// The history has no commit of the listed transaction.
     ListedIsNotCommitted = "listed-is-not-committed",
+    /// The history would have a commit of the listed transaction, if there were one.
+    HistoryIsComplete = "history-is-complete",
+    /// The history has a commit of the listed transaction.
+    ListedIsCommitted = "listed-is-committed",
+    /// The coordinator awaits no acknowledgement of the listed transaction from this resource.
+    ListedIsAcknowledged = "listed-is-acknowledged",
     /// The resource has acknowledged the commit.
     CommittedSent = "committed-sent",
     /// The resource was asked to prepare.
@@ -189,9 +244,18 @@ guards! {
 }
 
 impl TwoPhaseResources {
-    /// Returns the model without a bug, with one transaction and one crash.
+    /// Returns the model without a bug, with one transaction, one crash and no other fault.
     pub fn of(resources: usize) -> Self {
-        Self { resources, transactions: 1, crashes: 1, bug: None }
+        Self {
+            resources,
+            transactions: 1,
+            crashes: 1,
+            forget: false,
+            reappear: false,
+            wrong_server: false,
+            restore: false,
+            bug: None,
+        }
     }
 
     fn take(&self, s: &State, action: Action) -> Result<State, Guard> {
@@ -211,6 +275,13 @@ impl TwoPhaseResources {
             Action::CommitPrepared(resource, id) => self.commit_prepared(s, resource, id),
             Action::RollbackPrepared(resource, id) => self.rollback_prepared(s, resource, id),
             Action::List(resource) => Ok(self.list(s, resource)),
+            Action::Recommit(resource, id) => self.recommit(s, resource, id),
+            Action::Forget(last) => Ok(self.forget(s, last)),
+            Action::Doubt => Ok(Self::doubt(s)),
+            Action::Reappear(resource, id) => Ok(Self::reappear(s, resource, id)),
+            Action::AnswerForAnother(resource, id) => Ok(Self::answer_for_another(s, resource, id)),
+            Action::BackUp => Ok(Self::back_up(s)),
+            Action::Restore => Ok(self.restore(s)),
         }
     }
 }
@@ -219,6 +290,22 @@ impl State {
     /// Returns the phase of a resource in a transaction.
     pub fn phase(&self, resource: usize, id: Id) -> Phase {
         self.phases.get(&(resource, id)).copied().unwrap_or(Phase::Working)
+    }
+
+    /// Returns whether a resource has this outcome of a transaction, or had it before the transaction reappeared.
+    fn has_had(&self, resource: usize, id: Id, outcome: Phase) -> bool {
+        self.phase(resource, id) == outcome || self.undone.get(&(resource, id)) == Some(&outcome)
+    }
+
+    /// Returns whether recovery from the durable log would finish an announced commit at a resource. After a fault, it
+    /// suffices that recovery would not abort it.
+    fn is_commit_logged(&self, resource: usize, id: Id) -> bool {
+        let Log { commits, history, is_copy, .. } = &self.durable;
+        if self.has_fault {
+            *is_copy || history.commits.contains(&id) || history.is_unknown(id)
+        } else {
+            commits.get(&id).is_some_and(|named| named.contains(resource))
+        }
     }
 
     /// Returns the transactions that the resource has prepared and not finished.
@@ -262,8 +349,14 @@ impl Model for TwoPhaseResources {
             actions.push(Action::Resend(id));
             actions.extend(awaited.iter().map(|resource| Action::Acknowledge(resource, id)));
         }
-        let listed = s.messages.iter().filter(|message| message.0 == Kind::Listed);
-        actions.extend(listed.map(|&Message(_, resource, id)| Action::Resolve(resource, id)));
+        for &Message(_, resource, id) in s.messages.iter().filter(|message| message.0 == Kind::Listed) {
+            actions.extend([Action::Resolve(resource, id), Action::Recommit(resource, id)]);
+        }
+        if self.forget {
+            actions.extend(s.written.history.commits.iter().copied().map(Action::Forget));
+            actions.push(Action::Doubt);
+        }
+        self.faults(s, actions);
 
         let mut ids = BTreeSet::new();
         ids.extend(s.messages.iter().map(|message| message.2));
@@ -295,6 +388,16 @@ impl Describe for TwoPhaseResources {
 
     fn action_kinds(&self) -> &'static [&'static str] {
         scene::KINDS
+    }
+
+    fn switched_off(&self) -> Vec<&'static str> {
+        let features: [(bool, &[&str]); 4] = [
+            (self.forget, &["Forget", "Doubt"]),
+            (self.reappear, &["Reappear"]),
+            (self.wrong_server, &["AnswerForAnother"]),
+            (self.restore, &["BackUp", "Restore"]),
+        ];
+        features.into_iter().filter(|(is_on, _)| !is_on).flat_map(|(_, kinds)| kinds).copied().collect()
     }
 
     fn action_kind(&self, action: &Action) -> usize {

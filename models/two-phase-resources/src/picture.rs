@@ -1,6 +1,6 @@
 //! The picture of a state: each transaction in the coordinator's memory, in its log and at the resources.
 
-use super::{Id, Kind, Phase, State, TwoPhaseResources};
+use super::{History, Id, Kind, Phase, State, TwoPhaseResources};
 use proofmark_model_parts::words::listed;
 use proofmark_vocabulary::picture::Row;
 use proofmark_vocabulary::{BitSet, Picture};
@@ -47,13 +47,23 @@ fn draw_coordinator(s: &State, id: Id, row: &mut Row) {
         (Some(votes), _) if votes.missing.is_empty() => row.cell(&"has every yes"),
         (Some(votes), _) => row.cell(&format_args!("awaits a yes from {}", resources(votes.missing))),
         (None, Some(&awaited)) => row.cell(&format_args!("committed, awaits {}", resources(awaited))),
-        (None, None) => row.cell(&"nothing"),
+        (None, None) => row.cell(&in_history(&s.written.history, id)),
     };
     match (s.durable.commits.get(&id), s.written.commits.get(&id)) {
         (Some(&named), _) => row.cell(&format_args!("commit at {}", resources(named))).mark(&"durable"),
         (None, Some(&named)) => row.cell(&format_args!("commit at {}", resources(named))).mark(&"not synced"),
-        (None, None) => row.cell(&"nothing"),
+        (None, None) => row.cell(&in_history(&s.durable.history, id)),
     };
+}
+
+fn in_history(history: &History, id: Id) -> &'static str {
+    if history.commits.contains(&id) {
+        "ended commit"
+    } else if history.is_unknown(id) {
+        "outcome unknown"
+    } else {
+        "nothing"
+    }
 }
 
 /// Draws the phase of a resource. A prepared one is marked with the outcomes that were sent to it.
@@ -79,7 +89,7 @@ fn draw_resource(s: &State, id: Id, resource: usize, is_highlighted: bool, row: 
 /// Notes what is wrong with a transaction, and returns the resources that this concerns.
 fn note_violations(m: &TwoPhaseResources, s: &State, id: Id, picture: &mut Picture) -> BitSet {
     let select = |is_member: &dyn Fn(usize) -> bool| (0..m.resources).filter(|&r| is_member(r)).collect::<BitSet>();
-    let in_phase = |phase| select(&|r| s.phase(r, id) == phase);
+    let in_phase = |phase| select(&|r| s.has_had(r, id, phase));
     let was_sent = |kind| select(&|r| s.has(kind, r, id));
     let committed = in_phase(Phase::Committed);
     let prepared = in_phase(Phase::Prepared);
@@ -99,8 +109,7 @@ fn note_violations(m: &TwoPhaseResources, s: &State, id: Id, picture: &mut Pictu
         note("is committed without a yes from", select(&|r| s.has(Kind::Prepare, r, id) && !s.has(Kind::Yes, r, id)));
     }
     if !was_sent(Kind::Commit).is_empty() {
-        let logged = s.durable.commits.get(&id).copied().unwrap_or_default();
-        let unlogged = select(&|r| prepared.contains(r) && !logged.contains(r));
+        let unlogged = select(&|r| prepared.contains(r) && !s.is_commit_logged(r, id));
         note("was announced as committed, but a crash would lose that for", unlogged);
     }
 

@@ -19,7 +19,8 @@ pub(super) fn of_states() -> Vec<Property<TwoPhaseResources>> {
 
 pub(super) fn of_behaviours() -> Vec<Temporal<TwoPhaseResources>> {
     // Each of these can change the state only finitely often, so one class serves all transactions and resources.
-    let fair_kinds = ["Abort", "Sync", "Resolve", "Acknowledge", "CommitPrepared", "RollbackPrepared", "List"];
+    let fair_kinds =
+        ["Abort", "Sync", "Resolve", "Recommit", "Acknowledge", "CommitPrepared", "RollbackPrepared", "List"];
     let fairness =
         fair_kinds.map(|kind| Fairness::weak(kind, move |action: &Action| scene::KINDS[scene::kind(*action)] == kind));
     vec![
@@ -39,7 +40,7 @@ pub(super) fn clauses(m: &TwoPhaseResources, claim: &str, s: &State) -> Vec<Clau
             ("was sent no abort of a prepared transaction that can commit", no_abort_if_commit_possible)
         }
         NO_ID_USED_TWICE => ("was asked to prepare only IDs below the coordinator's next one", has_only_earlier_ids),
-        TERMINATION => ("has nothing prepared, and the coordinator does not wait for it", is_finished),
+        TERMINATION => ("has nothing prepared whose outcome is known, and is not awaited", is_finished),
         _ => return Vec::new(),
     };
     each(m.resources, |resource| (format!("resource {resource} {text}"), holds(s, resource)))
@@ -52,8 +53,8 @@ fn all(m: &TwoPhaseResources, s: &State, holds: OfResource) -> bool {
 }
 
 fn agrees(s: &State, resource: usize) -> bool {
-    let mut aborted = s.phases.iter().filter(|(_, phase)| **phase == Phase::Aborted);
-    aborted.all(|(&(_, id), _)| s.phase(resource, id) != Phase::Committed)
+    let mut aborted = s.phases.iter().chain(&s.undone).filter(|(_, phase)| **phase == Phase::Aborted);
+    aborted.all(|(&(_, id), _)| !s.has_had(resource, id, Phase::Committed))
 }
 
 fn has_voted_for_commits(s: &State, resource: usize) -> bool {
@@ -62,11 +63,10 @@ fn has_voted_for_commits(s: &State, resource: usize) -> bool {
     commits.all(|&id| !s.has(Kind::Prepare, resource, id) || s.has(Kind::Yes, resource, id))
 }
 
-/// Once a commit is sent to any resource, the durable log names this resource for as long as it is prepared.
+/// Once a commit is sent to any resource, the durable log has it for as long as this resource is prepared.
 fn announced_commits_are_durable(s: &State, resource: usize) -> bool {
     let is_announced = |id| s.messages.iter().any(|message| message.0 == Kind::Commit && message.2 == id);
-    let is_logged = |id| s.durable.commits.get(&id).is_some_and(|named| named.contains(resource));
-    s.prepared(resource).all(|id| !is_announced(id) || is_logged(id))
+    s.prepared(resource).all(|id| !is_announced(id) || s.is_commit_logged(resource, id))
 }
 
 fn no_abort_if_commit_possible(s: &State, resource: usize) -> bool {
@@ -80,7 +80,7 @@ fn has_only_earlier_ids(s: &State, resource: usize) -> bool {
 }
 
 fn is_finished(s: &State, resource: usize) -> bool {
-    s.prepared(resource).next().is_none()
+    s.prepared(resource).all(|id| s.written.history.is_unknown(id))
         && s.undecided.values().all(|votes| !votes.asked.contains(resource))
         && s.committed.values().all(|awaited| !awaited.contains(resource))
 }
@@ -95,9 +95,12 @@ fn can_leave_an_orphan(m: &TwoPhaseResources, s: &State) -> bool {
     (0..m.resources).any(|resource| s.prepared(resource).any(|id| !is_known(id) && !s.has(Kind::Abort, resource, id)))
 }
 
-/// A resource's outcome never changes.
-fn stability(_: &TwoPhaseResources, before: &State, _: &Action, after: &State) -> bool {
-    before.phases.iter().all(|(&(resource, id), &phase)| !phase.is_final() || after.phase(resource, id) == phase)
+/// A resource's outcome never changes, unless the resource loses it. Agreement then requires the same outcome again.
+fn stability(_: &TwoPhaseResources, before: &State, action: &Action, after: &State) -> bool {
+    let mut finished = before.phases.iter().filter(|(_, phase)| phase.is_final());
+    finished.all(|(&(resource, id), &phase)| {
+        after.phase(resource, id) == phase || *action == Action::Reappear(resource, id)
+    })
 }
 
 pub(super) const AGREEMENT: &str = "AC1 agreement";

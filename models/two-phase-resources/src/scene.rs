@@ -1,6 +1,6 @@
 //! States and actions in words, and scenes for diagrams.
 
-use super::{Action, Id, Kind, Log, Message, State, TwoPhaseResources};
+use super::{Action, Id, Kind, Log, Message, Phase, State, TwoPhaseResources};
 use proofmark_model_parts::words::listed;
 use proofmark_vocabulary::{BitSet, Fault, Message as Arrow, Scene, Value};
 use std::collections::BTreeMap;
@@ -23,6 +23,13 @@ pub(super) const KINDS: &[&str] = &[
     "CommitPrepared",
     "RollbackPrepared",
     "List",
+    "Recommit",
+    "Forget",
+    "Doubt",
+    "Reappear",
+    "AnswerForAnother",
+    "BackUp",
+    "Restore",
 ];
 
 pub(super) const fn kind(action: Action) -> usize {
@@ -42,6 +49,13 @@ pub(super) const fn kind(action: Action) -> usize {
         Action::CommitPrepared(..) => 12,
         Action::RollbackPrepared(..) => 13,
         Action::List(_) => 14,
+        Action::Recommit(..) => 15,
+        Action::Forget(_) => 16,
+        Action::Doubt => 17,
+        Action::Reappear(..) => 18,
+        Action::AnswerForAnother(..) => 19,
+        Action::BackUp => 20,
+        Action::Restore => 21,
     }
 }
 
@@ -66,6 +80,17 @@ pub(super) fn words(action: Action) -> String {
         Action::CommitPrepared(resource, id) => format!("resource {resource} is told to commit {id}"),
         Action::RollbackPrepared(resource, id) => format!("resource {resource} is told to abort {id}"),
         Action::List(resource) => format!("resource {resource} lists its prepared transactions"),
+        Action::Recommit(resource, id) => {
+            format!("the coordinator commits {id} again, which resource {resource} has listed")
+        }
+        Action::Forget(last) => format!("the coordinator forgets the acknowledged commits up to {last}"),
+        Action::Doubt => "the coordinator doubts that its log has all earlier commits".into(),
+        Action::Reappear(resource, id) => format!("{id} reappears as prepared at resource {resource}"),
+        Action::AnswerForAnother(resource, id) => {
+            format!("another server acknowledges the commit of {id} in place of resource {resource}")
+        }
+        Action::BackUp => "the coordinator's log is backed up".into(),
+        Action::Restore => "the coordinator starts from the backup of its log".into(),
     }
 }
 
@@ -73,22 +98,24 @@ pub(super) fn words(action: Action) -> String {
 pub(super) fn of(before: &State, action: Action, after: &State) -> Scene {
     let read = match action {
         Action::Count(resource, id) => Some(Message(Kind::Yes, resource, id)),
-        Action::Resolve(resource, id) => Some(Message(Kind::Listed, resource, id)),
+        Action::Resolve(resource, id) | Action::Recommit(resource, id) => Some(Message(Kind::Listed, resource, id)),
         Action::Acknowledge(resource, id) => Some(Message(Kind::Committed, resource, id)),
         Action::Prepare(resource, id) | Action::Refuse(resource, id) => Some(Message(Kind::Prepare, resource, id)),
-        Action::CommitPrepared(resource, id) => Some(Message(Kind::Commit, resource, id)),
+        Action::CommitPrepared(resource, id) | Action::AnswerForAnother(resource, id) => {
+            Some(Message(Kind::Commit, resource, id))
+        }
         Action::RollbackPrepared(resource, id) => Some(Message(Kind::Abort, resource, id)),
         _ => None,
     };
     let process = match (action, read) {
-        (Action::List(resource), _) => resource + 1,
+        (Action::List(resource) | Action::Reappear(resource, _), _) => resource + 1,
         (_, Some(message)) => ends(message).1,
         (_, None) => COORDINATOR,
     };
     Scene {
         sent: after.messages.difference(&before.messages).copied().map(arrow).collect(),
         received: read.filter(|message| before.messages.contains(message)).map(arrow).into_iter().collect(),
-        fault: (action == Action::Restart).then_some(Fault::Restart),
+        fault: matches!(action, Action::Restart | Action::Restore).then_some(Fault::Restart),
         ..Scene::at(process)
     }
 }
@@ -111,14 +138,22 @@ pub(super) fn value(m: &TwoPhaseResources, s: &State) -> Value {
         Value::fields(commits.iter().map(|(id, &resources)| (id.to_string(), Value::from(resources))))
     };
     let log = |log: &Log| {
-        Value::record([("incarnation", log.incarnation.cast_signed().into()), ("commits", commits(&log.commits))])
+        Value::record([
+            ("incarnation", log.incarnation.cast_signed().into()),
+            ("commits", commits(&log.commits)),
+            ("history", Value::set(log.history.commits.iter().map(|id| Value::Text(id.to_string())))),
+            ("complete_from", Value::Text(log.history.complete_from.to_string())),
+            ("is_copy", log.is_copy.into()),
+        ])
     };
     let undecided = s.undecided.iter().map(|(id, votes)| {
         (id.to_string(), Value::record([("asked", votes.asked.into()), ("missing", votes.missing.into())]))
     });
-    let phases = |resource| {
-        let own = s.phases.iter().filter(|((at, _), _)| *at == resource);
-        Value::fields(own.map(|((_, id), phase)| (id.to_string(), Value::from(phase.name()))))
+    let phases = |phases: &BTreeMap<(usize, Id), Phase>| {
+        Value::list((0..m.resources).map(|resource| {
+            let own = phases.iter().filter(|((at, _), _)| *at == resource);
+            Value::fields(own.map(|((_, id), phase)| (id.to_string(), Value::from(phase.name()))))
+        }))
     };
     let message = |Message(kind, resource, id): &Message| Value::Text(format!("{kind:?} {id}, resource {resource}"));
     Value::record([
@@ -127,8 +162,12 @@ pub(super) fn value(m: &TwoPhaseResources, s: &State) -> Value {
         ("committed", commits(&s.committed)),
         ("written", log(&s.written)),
         ("durable", log(&s.durable)),
-        ("phases", Value::list((0..m.resources).map(phases))),
+        ("phases", phases(&s.phases)),
         ("messages", Value::set(s.messages.iter().map(message))),
+        ("undone", phases(&s.undone)),
+        ("backup", Value::list(s.backup.iter().map(log))),
+        ("is_restored", s.is_restored.into()),
+        ("has_fault", s.has_fault.into()),
         ("begun", s.begun.into()),
         ("crashes", s.crashes.into()),
     ])

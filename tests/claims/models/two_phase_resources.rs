@@ -12,7 +12,17 @@ const STORIES: &[Story] = &[
         .without(&["decides to abort"])
         .ends_with(&["phases[*].t1_0 = prepared"]),
     Story::of_mutant("checkpoint-drops-partial-commits")
-        .steps(&["has committed", "writes a checkpoint", "crashes and restarts", "has listed", "is told to abort"])
+        .steps(&["has committed", "writes a checkpoint"])
+        .ends_with(&["phases[*].t1_0 = committed", "phases[*].t1_0 = prepared"]),
+    Story::of_mutant("presumes-abort-after-failover")
+        .steps(&["is told to commit", "reappears as prepared", "is told to abort"])
+        .without(&["crashes"])
+        .ends_with(&["undone[*].t1_0 = committed", "phases[*].t1_0 = aborted"]),
+    Story::of_mutant("presumes-abort-after-wrong-server")
+        .steps(&["another server acknowledges", "has committed", "has listed", "is told to abort"])
+        .ends_with(&["phases[*].t1_0 = committed", "phases[*].t1_0 = aborted"]),
+    Story::of_mutant("presumes-abort-after-restore")
+        .steps(&["is backed up", "starts from the backup", "has listed", "is told to abort"])
         .ends_with(&["phases[*].t1_0 = committed", "phases[*].t1_0 = aborted"]),
     Story::of_mutant("checkpoint-drops-incarnation")
         .steps(&["begins a transaction", "writes a checkpoint", "crashes and restarts"])
@@ -23,8 +33,15 @@ const STORIES: &[Story] = &[
         .ends_with(&["phases[*].t1_0 = committed", "phases[*].t1_0 = aborted"]),
 ];
 
-const FEATURES: &[Feature] =
-    &[Feature::size("resources"), Feature::size("transactions"), Feature::fires("crashes", &["Restart"])];
+const FEATURES: &[Feature] = &[
+    Feature::size("resources"),
+    Feature::size("transactions"),
+    Feature::fires("crashes", &["Restart"]),
+    Feature::fires("forget", &["Forget", "Doubt"]),
+    Feature::fires("reappear", &["Reappear"]),
+    Feature::fires("wrong_server", &["AnswerForAnother"]),
+    Feature::fires("restore", &["BackUp", "Restore"]),
+];
 
 const REFUTATIONS: &[Refutation] = &[
     Refutation::of("can commit").mutant("never-votes"),

@@ -5,6 +5,7 @@ mod conformance;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod crashes;
 mod database;
+mod outcomes;
 mod scenarios;
 
 use proofmark_impl::Planted;

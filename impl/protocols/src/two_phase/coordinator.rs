@@ -344,6 +344,11 @@ impl Coordinator {
         is_acknowledged
     }
 
+    /// Returns whether a transaction has committed, and this participant has not acknowledged it.
+    pub(super) fn awaits(&self, participant: NodeId, transaction: TransactionId) -> bool {
+        self.awaited.contains(&(participant, transaction))
+    }
+
     /// Returns the participants whose vote or acknowledgement a transaction lacks.
     pub(super) fn waits_for(&self, transaction: TransactionId) -> Vec<NodeId> {
         match self.undecided.get(&transaction) {
@@ -384,7 +389,7 @@ impl Coordinator {
         Some(waited_for)
     }
 
-    fn transaction_id(&self, mut number: u64) -> TransactionId {
+    pub(super) fn transaction_id(&self, mut number: u64) -> TransactionId {
         mutate!(self.config, NumberWraps => number %= 4);
         TransactionId { coordinator: self.config.id, incarnation: self.incarnation, number }
     }

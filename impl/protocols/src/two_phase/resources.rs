@@ -1,10 +1,13 @@
 //! Two-phase commit across passive resources, such as databases with `PREPARE TRANSACTION`.
 //!
-//! A [`ResourceCoordinator`] decides by the rules of [`Coordinator`](super::Coordinator), and writes the same records.
-//! Participants learn the outcome in another way. A resource only answers calls, so the coordinator lists what each
-//! has prepared, at its start and then periodically, as with `xa_recover` in X/Open XA. It commits the transactions
-//! that it has a record of, leaves those that still collect votes or belong to another coordinator, and aborts the
-//! rest.
+//! A [`ResourceCoordinator`] decides by the rules of [`Coordinator`](super::Coordinator), but participants learn the
+//! outcome in another way. A resource only answers calls, so the coordinator lists what each has prepared, at its start
+//! and then periodically, as with `xa_recover` in X/Open XA.
+//!
+//! A resource can list a transaction whose commit it has acknowledged: its standby may lack the commit, or another
+//! server may have answered. So the coordinator keeps a history of all commits, as ranges of their numbers. It commits
+//! a listed transaction that is in the history, and aborts a decided one that is missing where the history is complete.
+//! It never finishes any other: see [`ResourceCoordinator::is_unknown`].
 //!
 //! The code refines the model `two-phase-resources`.
 //!
@@ -13,14 +16,16 @@
 //! 1. Call [`Core::recover`](proofmark_core::Core::recover) with the last checkpoint and the records after it.
 //! 2. After each step, carry out [`Effects::take_early`](proofmark_core::Effects::take_early) at once. The other
 //!    outputs wait until the records of this step and of all earlier steps are durable. Any number of steps can share a
-//!    sync, and only a start and a commit write records. Stop if the log fails.
+//!    sync, and neither a prepare nor an abort writes a record. Stop if the log fails.
 //! 3. Give a message to the coordinator's own ID back to it. Any other [`Message`] is a call of a resource.
 //! 4. Make the call of a [`Message::Prepare`] at most once. Every call may be dropped, overtake others, or take effect
 //!    arbitrarily late, and all others may be repeated.
-//! 5. To bound the log, replace it atomically with [`ResourceCoordinator::checkpoint`], between any two steps.
+//! 5. To bound the log, replace it atomically with [`ResourceCoordinator::checkpoint`], between any two steps. Call
+//!    [`ResourceCoordinator::forget_oldest`] first to bound the history too.
+//! 6. If the log may lack synced records, as a backup does, call [`ResourceCoordinator::doubt_earlier_runs`] before the
+//!    first step. The new incarnation may then have the number of a lost one, so keep their transactions apart.
 //!
-//! Only one coordinator may run with a given ID, and never with a log that has lost synced records. It would abort
-//! transactions that have committed elsewhere.
+//! Only one coordinator may run with a given ID.
 //!
 //! # Example
 //!
@@ -63,6 +68,7 @@
 
 mod bug;
 mod coordinator;
+mod history;
 
 pub use bug::Bug;
 pub use coordinator::ResourceCoordinator;
@@ -157,6 +163,41 @@ pub enum Message {
     Listed {
         /// The transactions, of any coordinators.
         transactions: Vec<TransactionId>,
+    },
+}
+
+/// A record in the coordinator's log.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Record {
+    /// The coordinator has started.
+    Started {
+        /// The number of this start, from 1.
+        incarnation: u64,
+    },
+    /// The coordinator has decided to commit.
+    Committed {
+        /// The transaction.
+        transaction: TransactionId,
+        /// The resources that must learn the outcome.
+        participants: Vec<NodeId>,
+    },
+    /// Every resource has acknowledged the commit.
+    Ended {
+        /// The transaction.
+        transaction: TransactionId,
+    },
+    /// Consecutive transactions of one incarnation have committed. Only checkpoints have this record.
+    Commits {
+        /// The first of them.
+        first: TransactionId,
+        /// Their number.
+        count: u64,
+    },
+    /// The log may lack commits of earlier transactions.
+    Incomplete {
+        /// The ID from which it lacks none.
+        before: TransactionId,
     },
 }
 

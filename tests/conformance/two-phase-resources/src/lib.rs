@@ -26,8 +26,8 @@ use proofmark_core::{NodeId, Wait};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_model_two_phase_resources::{self as model, Action, Id, Kind, Log, State, TwoPhaseResources, Votes};
 use proofmark_protocols::Planted;
-use proofmark_protocols::two_phase::resources::{self, Bug, Message};
-use proofmark_protocols::two_phase::{Decision, Record, TransactionId};
+use proofmark_protocols::two_phase::resources::{self, Bug, Message, Record};
+use proofmark_protocols::two_phase::{Decision, TransactionId};
 use proofmark_vocabulary::{BitSet, Bound, BoundRow, Constant, ConstantError, Constants, Counts, Domain, Value};
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -40,6 +40,8 @@ struct Cluster {
     crashes: u32,
     /// Whether a resource may refuse or fail to prepare.
     refusals: bool,
+    /// Whether finished transactions may reappear, and the coordinator may forget or doubt its history.
+    losses: bool,
     bug: Option<Bug>,
 }
 
@@ -52,6 +54,11 @@ impl Protocol for Cluster {
     const ABOUT: &'static str = "The coordinator of two-phase commit across resources such as databases, with group \
                                  commit and checkpoints.";
     const MUTANTS: &'static [CodeMutant<Bug>] = mutants::MUTANTS;
+    const ABSENT: &'static [(&'static str, &'static str)] = &[
+        ("AnswerForAnother", "the coordinator cannot tell it from an acknowledgement whose commit reappears"),
+        ("BackUp", "the code around the core notices a copy, and is tested with its log"),
+        ("Restore", "the core sees a restart, and is then told to doubt its log"),
+    ];
     const RUN_PROPERTIES: &'static [&'static str] = &[clients::ATOMIC, clients::ONE_REPLY, clients::NONE_IN_DOUBT];
 
     fn constants() -> Vec<Constant> {
@@ -62,6 +69,7 @@ impl Protocol for Cluster {
             constant("later", 0, "how many transactions each later incarnation may begin"),
             constant("crashes", 0, "how many crashes there may be"),
             Constant { name: "refusals", domain: Domain::Boolean, about: "whether a prepare may be refused or fail" },
+            Constant { name: "losses", domain: Domain::Boolean, about: "whether any node may lose past outcomes" },
         ]
     }
 
@@ -75,6 +83,7 @@ impl Protocol for Cluster {
             budget: Budget { first: constants.number("transactions") as u64, later: constants.number("later") as u64 },
             crashes: constants.number("crashes") as u32,
             refusals: constants.is("refusals"),
+            losses: constants.is("losses"),
             bug,
         })
     }
@@ -94,13 +103,14 @@ impl Protocol for Cluster {
         };
 
         Scenario::new((0..=self.resources).map(|node| self.config(NodeId(node))).collect())
-            .requests(self.requests().into_iter().map(|request| (COORDINATOR, request)).collect(), accepts)
+            .requests(self.requests(), accepts)
             .numbered(numbered)
             .crashes(self.crashes)
     }
 
     fn simulated(seed: u64) -> Vec<(&'static str, Value)> {
-        vec![("resources", (2 + seed % 2).cast_signed().into()), ("refusals", true.into())]
+        let resources = (2 + seed % 2).cast_signed();
+        vec![("resources", resources.into()), ("refusals", true.into()), ("losses", (seed % 4 >= 2).into())]
     }
 
     /// Returns small constants, since refinement already requires the code to take the model's steps at each bound.
@@ -109,7 +119,10 @@ impl Protocol for Cluster {
     }
 
     fn model(&self) -> TwoPhaseResources {
-        TwoPhaseResources::of(self.resources.into())
+        let mut model = TwoPhaseResources::of(self.resources.into());
+        model.forget = self.losses;
+        model.reappear = self.losses;
+        model
     }
 
     fn holds(&self, state: &mut State, node: NodeId, held: &Held<Node>) {
@@ -158,7 +171,7 @@ impl Protocol for Cluster {
         let actions = match event {
             Event::Receive(received) if received.to == COORDINATOR => {
                 let mut actions = coordinator_receives(from, model_resource(received.from), &received.message);
-                actions.extend(sent.iter().filter_map(|sent| retransmission(&received.message, sent)));
+                actions.extend(sent.iter().filter_map(|sent| retransmission(from, &received.message, sent)));
                 actions
             }
             Event::Receive(received) => resource_receives(from, received.to, &received.message),
@@ -168,6 +181,15 @@ impl Protocol for Cluster {
             Event::Request(_, Request::Commit(request)) => vec![Action::Begin(set_of(&request.resources))],
 
             Event::Request(_, Request::Checkpoint) => vec![Action::Checkpoint],
+            Event::Request(_, Request::Forget) => {
+                vec![from.written.history.commits.last().copied().map_or(Action::Checkpoint, Action::Forget)]
+            }
+            Event::Request(_, Request::Doubt) => vec![Action::Doubt],
+            Event::Request(node, Request::Reappear) => {
+                let resource = model_resource(*node);
+                let last = from.phases.iter().rfind(|((at, _), phase)| *at == resource && phase.is_final());
+                last.map(|(&(_, id), _)| Action::Reappear(resource, id)).into_iter().collect()
+            }
             Event::Fire(_, Timer::Sync) => vec![Action::Sync],
             Event::Fire(_, Timer::Core(resources::Timer::Votes(transaction))) => {
                 vec![Action::Abort(id_of(*transaction))]
@@ -184,6 +206,9 @@ impl Protocol for Cluster {
         match action {
             Action::List(_) => Some("a resource lists its prepared transactions only on request"),
             Action::Resend(_) => Some("a commit is sent again only to a resource that has answered"),
+            Action::Forget(id) if state.written.history.commits.last() != Some(id) => {
+                Some("the driver of these checks forgets all commits at once")
+            }
             Action::Sync if state.written == state.durable => Some("the log syncs only after a write"),
             _ => None,
         }
@@ -212,7 +237,7 @@ impl Cluster {
 
     /// Returns the requests: a checkpoint, and a transaction for each set of resources in which all vote yes. With
     /// refusals, each other [`Vote`] adds a transaction of all resources, whose ticket selects that vote.
-    fn requests(&self) -> Vec<Request> {
+    fn requests(&self) -> Vec<(NodeId, Request)> {
         let commit = |ticket, bits: u16| {
             let members = (0..self.resources).filter(|resource| bits >> resource & 1 == 1);
             Request::Commit(resources::Request::new(ticket, members.map(|resource| NodeId(resource + 1))))
@@ -223,6 +248,14 @@ impl Cluster {
         requests.extend((1..=all).map(|bits| commit(0, bits)));
         if self.refusals {
             requests.extend((1..Vote::ALL.len() as u64).map(|ticket| commit(ticket, all)));
+        }
+        if self.losses {
+            requests.extend([Request::Forget, Request::Doubt]);
+        }
+
+        let mut requests: Vec<_> = requests.into_iter().map(|request| (COORDINATOR, request)).collect();
+        if self.losses {
+            requests.extend((1..=self.resources).map(|resource| (NodeId(resource), Request::Reappear)));
         }
         requests
     }
@@ -258,9 +291,14 @@ fn log_of(records: &[Record]) -> Log {
             Record::Started { incarnation } => log.incarnation = *incarnation,
             Record::Committed { transaction, participants } => {
                 log.commits.insert(id_of(*transaction), set_of(participants));
+                log.history.commits.insert(id_of(*transaction));
             }
             Record::Ended { transaction } => drop(log.commits.remove(&id_of(*transaction))),
-            Record::Prepared { .. } | Record::Finished { .. } => panic!("a coordinator has written {record:?}"),
+            Record::Commits { first, count } => {
+                log.history.commits.extend((0..*count).map(|offset| Id(first.incarnation, first.number + offset)));
+            }
+            Record::Incomplete { before } => log.history.complete_from = id_of(*before),
+            _ => panic!("the mapping does not know {record:?}"),
         }
     }
     log
@@ -294,8 +332,14 @@ fn coordinator_receives(from: &State, resource: usize, message: &Message) -> Vec
 
 /// Returns the action that sends an outcome in answer to a message. It repeats a commit, or presumes the abort of a
 /// transaction that a resource reports as prepared.
-fn retransmission(received: &Message, sent: &Envelope<Message>) -> Option<Action> {
+fn retransmission(from: &State, received: &Message, sent: &Envelope<Message>) -> Option<Action> {
+    let is_awaited = |id| from.committed.get(&id).is_some_and(|awaited| awaited.contains(model_resource(sent.to)));
     match (received, &sent.message) {
+        (Message::Yes { .. } | Message::Listed { .. }, Message::Commit { transaction })
+            if !is_awaited(id_of(*transaction)) =>
+        {
+            Some(Action::Recommit(model_resource(sent.to), id_of(*transaction)))
+        }
         (_, Message::Commit { transaction }) => Some(Action::Resend(id_of(*transaction))),
         (Message::Yes { .. } | Message::Listed { .. }, Message::Abort { transaction }) => {
             Some(Action::Resolve(model_resource(sent.to), id_of(*transaction)))
@@ -343,20 +387,24 @@ pub fn row() -> SystemEntry {
 
 const COORDINATOR: NodeId = NodeId(0);
 
-const DEFAULTS: &str = "resources=2 transactions=1 later=0 crashes=1 refusals=true";
+const DEFAULTS: &str = "resources=2 transactions=1 later=0 crashes=1 refusals=true losses=false";
 
 const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
-        .counts(Counts { generated: 129_719, distinct: 10_358, depth: 23 })
+        .counts(Counts { generated: 83_259, distinct: 7_234, depth: 20 })
         .about("one transaction with every kind of vote, and a crash of any node"),
     BoundRow::new("two-transactions")
         .set("resources=1 transactions=2 crashes=0 refusals=false")
-        .counts(Counts { generated: 37_030, distinct: 2_979, depth: 20 })
+        .counts(Counts { generated: 20_748, distinct: 1_789, depth: 19 })
         .about("two commits that share a sync, or exceed the window"),
     BoundRow::new("two-incarnations")
         .set("resources=1 later=1 refusals=false")
-        .counts(Counts { generated: 39_290, distinct: 3_307, depth: 23 })
+        .counts(Counts { generated: 20_736, distinct: 1_899, depth: 22 })
         .about("a transaction before a crash, and one after it"),
+    BoundRow::new("losses")
+        .set("resources=1 losses=true")
+        .counts(Counts { generated: 27_543, distinct: 2_786, depth: 17 })
+        .about("a transaction that reappears, a history that is dropped or doubted, and a crash"),
     BoundRow::new("deep")
         .set("resources=1 transactions=2 later=1")
         .about("three transactions with every kind of vote, and a crash"),

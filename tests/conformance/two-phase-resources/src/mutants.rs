@@ -10,7 +10,7 @@ const BREAKS_ATOMICITY: &[(Link, &str)] =
     &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES), (Link::ClientHistories, ATOMIC)];
 /// The evidence of a step that the model forbids, but whose harm no client history shows.
 const DIVERGES: &[(Link, &str)] = &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES)];
-/// The evidence of a commit that is forgotten before it is durable. A checkpoint then releases its waiting messages,
+/// The evidence of a commit that ends before it is durable. A checkpoint then releases its waiting messages,
 /// although the log has no record of it.
 const ENDS_EARLY: &[(Link, &str)] = &[
     (Link::Refinement, REFINES),
@@ -18,6 +18,9 @@ const ENDS_EARLY: &[(Link, &str)] = &[
     (Link::ModelDrivenTests, "Checkpoint"),
     (Link::ClientHistories, ATOMIC),
 ];
+/// The same evidence, for a bug whose harm the history of commits repairs.
+const ENDS_EARLY_BUT_RECOVERS: &[(Link, &str)] =
+    &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES), (Link::ModelDrivenTests, "Checkpoint")];
 /// The evidence of a wrong checkpoint. The exhaustive search reports that the code never takes the correct one.
 const WRONG_CHECKPOINT: &[(Link, &str)] = &[
     (Link::Refinement, TAKES_ALL),
@@ -25,6 +28,9 @@ const WRONG_CHECKPOINT: &[(Link, &str)] = &[
     (Link::ModelDrivenTests, "Checkpoint"),
     (Link::ClientHistories, ATOMIC),
 ];
+/// The same evidence, for a bug whose harm the history of commits repairs.
+const WRONG_CHECKPOINT_BUT_RECOVERS: &[(Link, &str)] =
+    &[(Link::Refinement, TAKES_ALL), (Link::TraceValidation, REFINES), (Link::ModelDrivenTests, "Checkpoint")];
 
 pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
     CodeMutant::new("no-counts-as-yes", Bug::NoCountsAsYes)
@@ -49,7 +55,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .killed_by(DIVERGES)
         .lesson("only a transaction's own coordinator may presume its abort"),
     CodeMutant::new("unlisted-counts-as-committed", Bug::UnlistedCountsAsCommitted)
-        .killed_by(ENDS_EARLY)
+        .killed_by(ENDS_EARLY_BUT_RECOVERS)
         .lesson("a listing that lacks a transaction proves no commit, since it may precede the prepare"),
     CodeMutant::new("lists-once", Bug::ListsOnce)
         .killed_by(&[(Link::ClientHistories, NONE_IN_DOUBT)])
@@ -60,9 +66,21 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .at("two-incarnations")
         .lesson("a commit is sent until it is acknowledged"),
     CodeMutant::new("checkpoint-drops-partial-commits", Bug::CheckpointDropsPartialCommits)
-        .killed_by(WRONG_CHECKPOINT)
+        .killed_by(WRONG_CHECKPOINT_BUT_RECOVERS)
         .lesson("a checkpoint keeps a commit until the last resource has acknowledged it"),
     CodeMutant::new("checkpoint-drops-incarnation", Bug::CheckpointDropsIncarnation)
         .killed_by(WRONG_CHECKPOINT)
         .lesson("a checkpoint keeps the incarnation, even if no transaction is in doubt"),
+    CodeMutant::new("presumes-abort", Bug::PresumesAbort)
+        .killed_by(BREAKS_ATOMICITY)
+        .at("losses")
+        .lesson("a commit that has ended can reappear, so a missing commit record proves no abort"),
+    CodeMutant::new("forgets-silently", Bug::ForgetsSilently)
+        .killed_by(BREAKS_ATOMICITY)
+        .at("losses")
+        .lesson("a commit that is dropped from the history becomes unknown, not aborted"),
+    CodeMutant::new("never-recommits", Bug::NeverRecommits)
+        .killed_by(&[(Link::ClientHistories, NONE_IN_DOUBT)])
+        .at("losses")
+        .lesson("a commit that reappears is sent again, although its resource has acknowledged it"),
 ];

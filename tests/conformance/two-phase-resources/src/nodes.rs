@@ -6,7 +6,7 @@
 
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time, Wait};
 use proofmark_protocols::two_phase::resources::{self, Message, Reply, ResourceCoordinator};
-use proofmark_protocols::two_phase::{self, Decision, TransactionId};
+use proofmark_protocols::two_phase::{Decision, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -33,9 +33,9 @@ pub(crate) struct Budget {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Record {
     /// Records that the driver appends to the coordinator's log.
-    Batch(Vec<two_phase::Record>),
+    Batch(Vec<resources::Record>),
     /// Records that replace the coordinator's log.
-    Checkpoint(Vec<two_phase::Record>),
+    Checkpoint(Vec<resources::Record>),
     /// A resource's state of a transaction.
     Branch(TransactionId, Branch),
 }
@@ -44,6 +44,12 @@ pub(crate) enum Record {
 pub(crate) enum Request {
     Commit(resources::Request),
     Checkpoint,
+    /// The coordinator drops all that it can from its history, and writes a checkpoint.
+    Forget,
+    /// The coordinator suspects that its log is an older one.
+    Doubt,
+    /// A resource loses the outcome of its last finished transaction, which is prepared again.
+    Reappear,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -81,10 +87,19 @@ impl Core for Node {
                 driver.step(Input::Request(request))
             }
             (Node::Coordinator(driver), Input::Request(Request::Checkpoint)) => driver.checkpoint(),
+            (Node::Coordinator(driver), Input::Request(Request::Forget)) => {
+                driver.core.forget_oldest(0);
+                driver.checkpoint()
+            }
+            (Node::Coordinator(driver), Input::Request(Request::Doubt)) => {
+                let effects = driver.core.doubt_earlier_runs();
+                driver.carry_out(effects)
+            }
             (Node::Coordinator(driver), Input::Fired(Timer::Core(timer))) => driver.step(Input::Fired(timer)),
             (Node::Coordinator(driver), Input::Fired(Timer::Sync)) => driver.sync(),
             (Node::Resource(resource), Input::Receive { from, message }) => resource.answer(from, &message),
-            (Node::Resource(_), _) => Effects::none(),
+            (Node::Resource(resource), Input::Request(Request::Reappear)) => resource.reappear(),
+            (Node::Coordinator(_), Input::Request(Request::Reappear)) | (Node::Resource(_), _) => Effects::none(),
         }
     }
 
@@ -99,7 +114,7 @@ impl Core for Node {
 }
 
 /// Returns the last checkpoint and the records after it.
-pub(crate) fn coordinator_log(records: &[Record]) -> Vec<two_phase::Record> {
+pub(crate) fn coordinator_log(records: &[Record]) -> Vec<resources::Record> {
     let mut log = Vec::new();
     for record in records {
         match record {
@@ -125,7 +140,7 @@ fn branches(records: &[Record]) -> BTreeMap<TransactionId, Branch> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Driver {
     pub(crate) core: ResourceCoordinator,
-    pub(crate) unsynced: Vec<two_phase::Record>,
+    pub(crate) unsynced: Vec<resources::Record>,
     /// The messages that wait for the sync. This is a set, so that retransmissions keep the number of states finite.
     messages: BTreeSet<(NodeId, Message)>,
     replies: BTreeSet<Reply>,
@@ -138,9 +153,9 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    fn recover(config: &resources::Config, budget: Budget, log: &[two_phase::Record]) -> (Self, Effects<Node>) {
+    fn recover(config: &resources::Config, budget: Budget, log: &[resources::Record]) -> (Self, Effects<Node>) {
         let (core, effects) = ResourceCoordinator::recover(config, log);
-        let &[two_phase::Record::Started { incarnation }] = effects.records() else {
+        let &[resources::Record::Started { incarnation }] = effects.records() else {
             panic!("recovery must write exactly one record, that of the new incarnation")
         };
 
@@ -292,6 +307,13 @@ impl Resource {
                 self.set(transaction, Branch { ticket, outcome: Some(decision) })
             }
             _ => Effects::none(),
+        }
+    }
+
+    fn reappear(&mut self) -> Effects<Node> {
+        match self.branches.iter().rfind(|(_, branch)| branch.outcome.is_some()) {
+            Some((&transaction, &branch)) => self.set(transaction, Branch { outcome: None, ..branch }),
+            None => Effects::none(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! A model of what callers and resources see drives the coordinator.
 //!
 //! One transaction runs at a time, at two resources. The test answers each prepare, so it can take effect before or
-//! after a failure of its call, a timeout, a cancellation or a power loss.
+//! after a failure of its call, a timeout, a cancellation or a power loss. A committed branch can reappear.
 
 use super::assert_killed;
 use super::database::{Database, Health, TIMEOUT, Vote, options, settle};
@@ -81,6 +81,8 @@ enum Action {
     Cancel,
     BreakWest,
     RepairWest,
+    /// A standby takes over that lacks the commit.
+    FailOverEast,
     /// The timeout passes, and the resources are listed.
     Wait,
     /// The coordinator's machine loses power, and it starts again.
@@ -109,6 +111,9 @@ impl Model for Transactions {
         }
         if state.caller == Caller::Waiting {
             actions.push(Action::Cancel);
+        }
+        if state.branches[EAST] == Branch::Committed {
+            actions.push(Action::FailOverEast);
         }
         actions.push(if state.is_west_broken { Action::RepairWest } else { Action::BreakWest });
         actions.extend([Action::Wait, Action::PowerLoss]);
@@ -142,6 +147,7 @@ impl Model for Transactions {
             Action::Cancel => next.caller = Caller::Gone,
             Action::BreakWest => next.is_west_broken = true,
             Action::RepairWest => next.is_west_broken = false,
+            Action::FailOverEast => next.branches[EAST] = Branch::Prepared,
             Action::Wait | Action::PowerLoss => {
                 if action == Action::PowerLoss {
                     next.caller = Caller::Gone;
@@ -249,6 +255,10 @@ impl System {
             }
             Action::BreakWest => databases[WEST].state().health = Health::Failing,
             Action::RepairWest => databases[WEST].state().health = Health::Working,
+            Action::FailOverEast => {
+                let mut state = databases[EAST].state();
+                state.prepared = std::mem::take(&mut state.committed);
+            }
             Action::Wait => {
                 tokio::time::sleep(TIMEOUT).await;
                 // The next listing is then too far away to come during another action.

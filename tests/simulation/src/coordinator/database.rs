@@ -21,6 +21,8 @@ pub(super) struct Database {
 pub(super) struct State {
     pub prepared: BTreeSet<String>,
     pub committed: BTreeSet<String>,
+    /// The transactions that were aborted after they had been prepared.
+    aborted: BTreeSet<String>,
     /// The prepare that waits for the test.
     pub request: Option<Request>,
     /// The behaviour of all calls but `prepare`.
@@ -42,6 +44,8 @@ pub(super) enum Health {
     Working,
     Failing,
     Hanging,
+    /// A call takes a second.
+    Slow,
 }
 
 /// The behaviour of one call of `prepare`.
@@ -67,6 +71,13 @@ impl Database {
         Self { generation: state.generation, ..self.clone() }
     }
 
+    /// Makes all finished transactions prepared again, as at a standby that has received only their prepares.
+    pub(super) fn lose_outcomes(&self) {
+        let State { prepared, committed, aborted, .. } = &mut *self.state();
+        prepared.append(committed);
+        prepared.append(aborted);
+    }
+
     /// Returns the numbers of prepared and of committed transactions.
     pub(super) fn counts(&self) -> (usize, usize) {
         let state = self.state();
@@ -83,6 +94,10 @@ impl Database {
             Health::Working => Ok(self.state()),
             Health::Failing => Err("the connection is refused".into()),
             Health::Hanging => std::future::pending().await,
+            Health::Slow => {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                Ok(self.state())
+            }
         }
     }
 }
@@ -119,7 +134,10 @@ impl Resource for Database {
     }
 
     async fn abort(&self, transaction: &str) -> Result<(), ResourceError> {
-        self.reach().await?.prepared.remove(transaction);
+        let mut state = self.reach().await?;
+        if let Some(transaction) = state.prepared.take(transaction) {
+            state.aborted.insert(transaction);
+        }
         Ok(())
     }
 

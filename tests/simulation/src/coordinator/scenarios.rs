@@ -2,11 +2,12 @@
 
 use super::database::{Database, Health, TIMEOUT, Vote, options, settle};
 use proofmark_impl::coordinator::{
-    Committed, Coordinator, Error, InDoubt, OpenError, Participant, Resource, Resources,
+    Committed, Coordinator, Error, InDoubt, OpenError, Options, Participant, Resource, Resources,
 };
 use proofmark_impl::two_phase::Decision;
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use proofmark_impl::wal::{self, Wal};
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
@@ -125,7 +126,7 @@ async fn the_log_stays_bounded_and_keeps_an_unfinished_commit() {
 
 #[tokio::test(start_paused = true)]
 async fn a_failed_sync_leaves_the_outcome_unknown_until_the_log_is_opened_again() {
-    let mut outcomes = std::collections::BTreeSet::new();
+    let mut outcomes = BTreeSet::new();
     for seed in 0..16 {
         let [east, west]: [Database; 2] = Default::default();
         let disk = SimulatedDisk::new(seed);
@@ -160,9 +161,12 @@ async fn another_log_and_a_copy_of_the_log_leave_a_prepared_transaction_alone() 
     leave_unfinished_commit(&disk, &east, &west).await;
     west.state().prepared.insert("a transaction of another program".to_owned());
 
-    for other in [SimulatedDisk::new(2), copy] {
+    for (other, is_copy) in [(SimulatedDisk::new(2), false), (copy, true)] {
         let bank = Bank::open(&other, [("east", &east), ("west", &west)]).await.unwrap();
-        bank.coordinator.resolve().await.unwrap();
+        match bank.coordinator.resolve().await {
+            Err(Error::InDoubt { branches, .. }) if is_copy => assert_eq!(branches.len(), 1),
+            resolved => assert!(resolved.is_ok() && !is_copy, "{resolved:?}"),
+        }
         assert_eq!(bank.in_doubt().await, [("west".into(), None, true)]);
         assert_eq!(west.counts(), (2, 0));
         bank.coordinator.close().await.unwrap();
@@ -258,31 +262,43 @@ async fn invalid_transactions_and_settings_are_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_log_of_version_1_opens_and_other_contents_are_refused() {
-    let entry = [
-        b"2PC\x01".as_slice(),
-        // The catalog: the log is 10, its first start is 11, and it has two resources.
-        &[1, 10, 1, 1, 11, 2],
-        b"\x04east\x04west",
-        // The records: the first start, and the commit of its transaction 7 at the nodes 1 and 2.
-        &[2, 0, 1, 1, 0, 1, 7, 2, 1, 2],
-    ];
+async fn logs_of_versions_1_and_2_open_and_other_contents_are_refused() {
+    // The log is 10, its first start is 11, and it has two resources.
+    let catalog = [[1, 10, 1, 1, 11, 2].as_slice(), b"\x04east\x04west"].concat();
+    // The first start, and the commit of its transaction 7 at the nodes 1 and 2.
+    let records = [0, 1, 1, 0, 1, 7, 2, 1, 2];
+    // The transactions 5 and 6 have committed, and the log may lack commits before 5.
+    let history = [3, 0, 1, 5, 2, 4, 0, 1, 5];
+    let version_1 = [b"2PC\x01".as_slice(), &catalog, &[2], &records].concat();
+    let version_2 = [b"2PC\x02".as_slice(), &catalog, &[4], &records, &history, &[0]].concat();
     let disk_with = |frame: &[u8]| {
         let disk = SimulatedDisk::new(0);
         let (mut wal, _) = Wal::open(Path::new("/log"), options(&disk).wal).unwrap();
         wal.append(frame).and_then(|()| wal.sync()).unwrap();
         disk
     };
+    let names = |numbers: &[u64]| -> BTreeSet<_> {
+        numbers.iter().map(|number| format!("2pc_000000000000000a_000000000000000b_{number}_2")).collect()
+    };
 
     let [east, west]: [Database; 2] = Default::default();
-    let names = [7, 8].map(|number| format!("2pc_000000000000000a_000000000000000b_{number}_2"));
-    west.state().prepared.extend(names.clone());
-    let bank = Bank::open(&disk_with(&entry.concat()), [("east", &east), ("west", &west)]).await.unwrap();
-    bank.coordinator.resolve().await.unwrap();
-    assert_eq!(west.counts(), (0, 1));
-    assert!(west.state().committed.contains(&names[0]));
+    for (frame, committed, unknown) in
+        [(version_1, names(&[7]), names(&[4, 6, 8])), (version_2, names(&[6, 7]), names(&[4]))]
+    {
+        let disk = disk_with(&frame);
+        // The second start reads what the first has written.
+        for _ in 0..2 {
+            west.state().committed.clear();
+            west.state().prepared = names(&[4, 6, 7, 8]);
+            let bank = Bank::open(&disk, [("east", &east), ("west", &west)]).await.unwrap();
+            assert!(matches!(bank.coordinator.resolve().await, Err(Error::InDoubt { .. })));
+            bank.coordinator.close().await.unwrap();
+            assert_eq!(west.state().committed, committed);
+            assert_eq!(west.state().prepared, unknown);
+        }
+    }
 
-    for frame in [b"x = 1".as_slice(), b"2PC\x02\0\0", b"2PC\x01\x01"] {
+    for frame in [b"x = 1".as_slice(), b"2PC\x03\0\0\0", b"2PC\x01\x01", b"2PC\x02\0\0"] {
         assert!(matches!(Bank::open(&disk_with(frame), [("east", &east)]).await, Err(OpenError::Format { .. })));
     }
 }
@@ -298,9 +314,16 @@ impl<R: Resource<Work = Vote> + Clone> Bank<R> {
         disk: &SimulatedDisk,
         databases: [(&str, &R); N],
     ) -> Result<Self, OpenError> {
+        Self::with_options(options(disk), databases).await
+    }
+
+    pub(super) async fn with_options<const N: usize>(
+        options: Options,
+        databases: [(&str, &R); N],
+    ) -> Result<Self, OpenError> {
         let mut resources = Resources::new();
         let participants = databases.map(|(name, database)| resources.add(name, database.clone())).into();
-        Ok(Self { coordinator: Coordinator::open("/log", &resources, options(disk)).await?, participants })
+        Ok(Self { coordinator: Coordinator::open("/log", &resources, options).await?, participants })
     }
 
     /// Commits a transaction of the resources with these indices.

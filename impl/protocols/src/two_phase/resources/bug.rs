@@ -28,4 +28,10 @@ pub enum Bug {
     CheckpointDropsPartialCommits,
     /// A checkpoint lacks the incarnation.
     CheckpointDropsIncarnation,
+    /// A listed transaction is aborted unless it is undecided or awaits an acknowledgement, as under presumed abort.
+    PresumesAbort,
+    /// The history still counts as complete when commits have been dropped from it.
+    ForgetsSilently,
+    /// A listed transaction is not committed again once its resource has acknowledged it.
+    NeverRecommits,
 }

@@ -1,9 +1,10 @@
 //! The coordinator of resources.
 
-use super::{Bug, Config, InDoubt, Message, Reply, Request, Timer};
+use super::history::History;
+use super::{Bug, Config, InDoubt, Message, Record, Reply, Request, Timer};
 use crate::Planted;
 use crate::two_phase::coordinator::Commit;
-use crate::two_phase::{Coordinator, CoordinatorConfig, Decision, Reads, Record, TransactionId, Work, compaction};
+use crate::two_phase::{self, Coordinator, CoordinatorConfig, Decision, Reads, TransactionId, Work, compaction};
 use proofmark_core::{Core, Input, NodeId, Output, Time};
 use std::collections::BTreeMap;
 
@@ -13,6 +14,10 @@ pub struct ResourceCoordinator {
     config: Config,
     /// The votes and the decisions.
     decisions: Coordinator,
+    /// The commits, also those that have ended.
+    ///
+    /// Invariant: it has each commit of `decisions`.
+    history: History,
     /// Whether the record of this start is durable. Until then, a crash would let the next start use the same IDs.
     ///
     /// Invariant: no transaction is undecided before that.
@@ -41,10 +46,39 @@ impl ResourceCoordinator {
         })
     }
 
+    /// Returns whether the coordinator cannot tell if a past transaction of its own has committed. If a resource lists
+    /// such a transaction, it stays prepared until someone else finishes it.
+    pub fn is_unknown(&self, transaction: TransactionId) -> bool {
+        self.decisions.decision(transaction).is_some()
+            && !self.history.is_complete_at(transaction)
+            && !self.history.has_commit(transaction)
+    }
+
+    /// Stops presuming aborts in earlier incarnations, because the log may lack some of their commits.
+    pub fn doubt_earlier_runs(&mut self) -> Effects {
+        let before = self.decisions.transaction_id(0);
+        let mut effects = Effects::none();
+        if self.history.doubt_before(before) {
+            effects.push_record(Record::Incomplete { before });
+        }
+        effects
+    }
+
+    /// Drops all but the latest `ranges` ranges of consecutive commits from the history. The outcomes up to the last
+    /// dropped commit become unknown, except for the commits that some resource has not acknowledged.
+    pub fn forget_oldest(&mut self, ranges: usize) {
+        let Some(end) = self.history.drop_oldest(ranges) else { return };
+        for transaction in self.decisions.unacknowledged().take_while(|&transaction| transaction < end) {
+            self.history.add_commit(transaction);
+        }
+        mutate!(self.config, ForgetsSilently => return);
+        self.history.doubt_before(end);
+    }
+
     /// Returns records that can replace all that the steps so far have written, durable or not. There is one for the
-    /// incarnation, and one for each commit that some resource has not acknowledged.
+    /// incarnation, and one for each commit that some resource has not acknowledged. The history follows them.
     pub fn checkpoint(&self) -> Vec<Record> {
-        let mut records = self.decisions.checkpoint();
+        let mut records = with_history(self.decisions.checkpoint(), &self.history);
         mutate!(self.config, CheckpointDropsIncarnation => records.remove(0));
         mutate!(self.config, CheckpointDropsPartialCommits => records.retain(|record| !self.is_partial(record)));
         records
@@ -102,6 +136,7 @@ impl ResourceCoordinator {
         }
         self.decisions.count_yes(from, transaction, Reads::new());
         let Some(Commit { ticket, participants, .. }) = self.decisions.decide_commit(transaction) else { return };
+        self.history.add_commit(transaction);
 
         for ended in std::mem::take(&mut self.ended) {
             effects.push_record(Record::Ended { transaction: ended });
@@ -144,7 +179,7 @@ impl ResourceCoordinator {
         effects.push(Output::Arm { timer: Timer::Poll(resource), wait: self.config.poll });
     }
 
-    /// Aborts what a resource should not have prepared, and sends its commits again. A commit that the list lacks is
+    /// Finishes what a resource should not have prepared, and sends its commits again. A commit that the list lacks is
     /// sent too, because the list may be older than the prepare.
     fn handle_listed(&mut self, from: NodeId, transactions: &[TransactionId], effects: &mut Effects) {
         for &transaction in transactions {
@@ -156,16 +191,22 @@ impl ResourceCoordinator {
         self.resend_commits(from, self.config.window.get(), effects);
     }
 
-    /// Aborts a prepared transaction that is presumed aborted. If it has committed and ended since the resource
-    /// reported it, it is no longer prepared, and the abort has no effect.
+    /// Tells a resource the outcome of a transaction that it reports as prepared, if the history proves one. If the
+    /// report is merely old, the call has no effect.
     fn resolve(&self, resource: NodeId, transaction: TransactionId, effects: &mut Effects) {
         let decision = self.decisions.decision(transaction);
-        let mut aborts = decision == Some(Decision::Abort);
+        let is_committed = self.history.has_commit(transaction);
+        let mut aborts = decision.is_some() && !is_committed && self.history.is_complete_at(transaction);
+        mutate!(self.config, PresumesAbort => aborts = decision == Some(Decision::Abort));
         mutate!(self.config, AbortsListedUndecided => aborts |= self.decisions.votes(transaction).is_some());
         mutate!(self.config, AbortsListedCommit => aborts |= decision == Some(Decision::Commit));
         mutate!(self.config, AbortsForeign => aborts |= transaction.coordinator != self.config.id);
         if aborts {
             effects.push_early(resource, Message::Abort { transaction });
+        } else if is_committed && !self.decisions.awaits(resource, transaction) {
+            mutate!(self.config, NeverRecommits => return);
+            // The resource has acknowledged this commit before, so its record is durable.
+            effects.push_early(resource, Message::Commit { transaction });
         }
     }
 
@@ -189,6 +230,9 @@ impl ResourceCoordinator {
     fn check_invariants(&self) {
         self.decisions.check_invariants();
         assert!(self.is_started || self.decisions.undecided().next().is_none(), "a transaction began before the start");
+        if let Some(commit) = self.decisions.unacknowledged().next() {
+            assert!(self.history.has_commit(commit), "the history lacks an unacknowledged commit");
+        }
         if let Some(&ended) = self.ended.last() {
             assert!(!self.decisions.remembers_commit(ended), "a commit has ended without all acknowledgements");
         }
@@ -206,15 +250,16 @@ impl Core for ResourceCoordinator {
     fn recover(config: &Config, records: &[Record]) -> (Self, Effects) {
         let &Config { id, votes, poll, .. } = config;
         let rules = CoordinatorConfig { id, votes, resend: poll, planted: Planted::none() };
-        let (decisions, started) = Coordinator::restore(&rules, records);
+        let (decisions, started) = Coordinator::restore(&rules, &without_history(records));
         let coordinator = Self {
             config: config.clone(),
             decisions,
+            history: History::of(records),
             is_started: false,
             ended: Vec::new(),
             resent_up_to: BTreeMap::new(),
         };
-        (coordinator, Effects::none().write(started).send(id, Message::Started))
+        (coordinator, Effects::none().write(from_decisions(started)).send(id, Message::Started))
     }
 
     fn step(&mut self, now: Time, input: Input<Self>) -> Effects {
@@ -236,7 +281,34 @@ impl Core for ResourceCoordinator {
     }
 
     fn compact(records: &mut Vec<Record>) {
-        compaction::compact(records, Planted::none());
+        let mut decisions = without_history(records);
+        compaction::compact(&mut decisions, Planted::none());
+        *records = with_history(decisions, &History::of(records));
+    }
+}
+
+/// Returns the records that [`Coordinator`] recovers its decisions from.
+fn without_history(records: &[Record]) -> Vec<two_phase::Record> {
+    let convert = |record: &Record| match record.clone() {
+        Record::Started { incarnation } => Some(two_phase::Record::Started { incarnation }),
+        Record::Committed { transaction, participants } => {
+            Some(two_phase::Record::Committed { transaction, participants })
+        }
+        Record::Ended { transaction } => Some(two_phase::Record::Ended { transaction }),
+        Record::Commits { .. } | Record::Incomplete { .. } => None,
+    };
+    records.iter().filter_map(convert).collect()
+}
+
+fn with_history(decisions: Vec<two_phase::Record>, history: &History) -> Vec<Record> {
+    decisions.into_iter().map(from_decisions).chain(history.records()).collect()
+}
+
+fn from_decisions(record: two_phase::Record) -> Record {
+    match record {
+        two_phase::Record::Started { incarnation } => Record::Started { incarnation },
+        two_phase::Record::Committed { transaction, participants } => Record::Committed { transaction, participants },
+        _ => unreachable!("a start or a checkpoint has no {record:?}"),
     }
 }
 
