@@ -90,7 +90,7 @@ fn a_fence_belongs_to_the_first_lock_and_cluster_and_to_their_restores() {
     let path = directory.path().join("fence");
     let enter = |lock, cluster, sequencer| Fence::new(&path).for_lock(lock, cluster).enter(sequencer).map(drop);
     let is_other = |result| matches!(result, Err(FenceError::OtherLock { .. }));
-    fs::write(&path, FROZEN).unwrap();
+    fs::write(&path, include_str!("../../../tests/data/store/fence/report.fence")).unwrap();
     assert!(matches!(enter("other", 2, 6), Err(FenceError::Stale(_))));
     enter("a report", 0xab, 7).unwrap();
     let before = contents(directory.path());

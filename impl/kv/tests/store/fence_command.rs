@@ -1,6 +1,6 @@
 //! The files, processes and signals of the command `fence`.
 
-use crate::cluster::{Cluster, assert_has, wait_until};
+use crate::cluster::{Cluster, address, assert_has, wait_until};
 use crate::process::{PROGRAM, Process, Shell, send};
 use proofmark_impl::kv::Protocol;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -161,7 +161,8 @@ async fn a_script_needs_no_interpreter_line() {
     assert_eq!(shell.run("fence f --create --sequencer 1 -- ./script 'a b'", 5).await, "a b\n");
 }
 
-/// Starts a cluster, and returns it with the start of a `lock` command that names it.
+/// Starts a cluster, and returns it with the start of a `lock` command that names it. The tests' environment has
+/// another address, so `fence` must learn this one from `lock`.
 async fn start_cluster() -> (Cluster, String) {
     let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
     cluster.leader().await;
@@ -171,7 +172,7 @@ async fn start_cluster() -> (Cluster, String) {
 
 #[tokio::test]
 async fn only_the_current_holder_creates_a_missing_fence() {
-    let ((_cluster, lock), shell) = (start_cluster().await, Shell::new(&[]));
+    let ((_cluster, lock), shell) = (start_cluster().await, Shell::new(&[address()]));
     let path = |name| shell.directory.path().join(name);
     // The environment of the first holder stands for a job that was frozen.
     let variables = shell.run(&format!("{lock} a -- env"), 0).await;
@@ -200,7 +201,7 @@ async fn only_the_current_holder_creates_a_missing_fence() {
 #[tokio::test]
 async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     let (((_first, first), (_second, second)), shell) =
-        (tokio::join!(start_cluster(), start_cluster()), Shell::new(&[]));
+        (tokio::join!(start_cluster(), start_cluster()), Shell::new(&[address()]));
     let (fence, file) = (format!("-- '{PROGRAM}' fence f -- true"), shell.directory.path().join("f"));
     shell.run(&format!("{first} a {fence}"), 0).await;
     let before = fs::read(&file).unwrap();

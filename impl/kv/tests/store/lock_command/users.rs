@@ -2,7 +2,7 @@
 
 use super::descendants::{id_of, is_running};
 use super::{SHORT_LEASE, Service, start, wait_for_state};
-use crate::cluster::{assert_has, wait_until};
+use crate::cluster::{address, assert_has, wait_until};
 use crate::locks::view_with;
 use crate::process::{PROGRAM, Process, Shell, send};
 use proofmark_impl::locks::service::Response;
@@ -59,7 +59,7 @@ fn lock(user: User, shell: &Shell, options: &str, script: &str) -> Process {
 
 #[tokio::test]
 async fn sudo_is_refused_with_the_remedy() {
-    let shell = Shell::new(&[]);
+    let shell = Shell::new(&[address()]);
     let ordinary = *User::all().last().unwrap();
     let mut holder = ordinary.start(&shell, "lock a -- ./sudo true");
     assert_eq!(holder.exit().await, Some(2));
