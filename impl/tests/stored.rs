@@ -56,6 +56,24 @@ async fn a_log_of_the_coordinator_finishes_its_transactions() {
     assert!(!names.contains(&undecided));
 }
 
+#[tokio::test]
+async fn a_log_of_the_coordinator_has_the_history_of_its_commits() {
+    let names = |numbers: &[u64]| -> BTreeSet<_> {
+        numbers.iter().map(|number| format!("2pc_2d204371249e6cd6_72ecde31db1b65fb_{number}_2")).collect()
+    };
+    let directory = copy_of("coordinator/0a6755ef");
+    let mut resources = Resources::new();
+    resources.add("east", Database::with_prepared([]));
+    let west = resources.add("west", Database::with_prepared([]));
+    *west.resource().prepared.lock().unwrap() = names(&[28, 30, 58, 59, 60]);
+    let coordinator = Coordinator::open(directory.path(), &resources, coordinator::Options::default()).await.unwrap();
+    let resolved = timeout(PATIENCE, coordinator.resolve()).await.unwrap();
+    assert!(matches!(resolved, Err(coordinator::Error::InDoubt { .. })), "{resolved:?}");
+
+    // The history has dropped 28, and a copy of a running log cannot prove the abort of 59.
+    assert_eq!(west.resource().names(), (names(&[28, 59]), names(&[30, 58, 60])));
+}
+
 async fn open_and_continue<L: ReplicatedLog<Entry<u64>>>(protocol: &str, log: L::Config) {
     let directory = copy_of(&format!("replicated/f92a1dbb-{protocol}"));
     let config = Config { id: NodeId(1), log, snapshot_every: u64::MAX };

@@ -16,8 +16,8 @@ type Verdict = Result<(), (&'static str, String)>;
 /// The outcome of each ticket at each resource, which is `None` while it is prepared.
 type Outcomes = BTreeMap<(NodeId, u64), Option<Decision>>;
 
-/// Checks that each request has its reply, and that its resources have all committed or all aborted accordingly. A branch
-/// whose outcome the coordinator has lost may stay prepared, since it can still get the right one.
+/// Checks that each request has its reply, and that its resources have all committed or all aborted accordingly. A
+/// branch whose outcome the coordinator has lost may stay prepared, since it can still get the right one.
 pub(crate) fn judge(run: &Run<Node>) -> Verdict {
     let replies = replies(run)?;
     let outcomes = outcomes(run)?;
