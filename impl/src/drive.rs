@@ -97,7 +97,7 @@ pub use connection::Connection;
 pub use driver::{Driver, Options};
 pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
 #[cfg(feature = "kv")]
-pub(crate) use handle::{Gate, Gates, PendingCheck};
+pub(crate) use handle::{Gate, Gates};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
 pub use storage::{ClusterId, Identity, Storage};

@@ -71,33 +71,22 @@ fn read_value() -> Result<Bytes> {
 }
 
 async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, format: Format) -> Result {
-    let limit = limit.unwrap_or(u64::MAX);
-    let mut request = RangeRequest { range: range.into(), limit, serializable: stale, count_only: count };
-    let mut page = client.range(request.clone()).await?;
-    if request.range.range_end.is_empty() && !count {
-        return match page.kvs.first() {
-            None => Err(Failure(Exit::No, "the key does not exist".to_owned())),
-            Some(kv) if raw => Ok(io::stdout().write_all(&kv.value).and_then(|()| io::stdout().flush())?),
-            Some(kv) => format.print(&escape(&kv.value), &json_of(kv)),
-        };
+    let range = KeyRange::from(range);
+    let is_one_key = range.range_end.is_empty();
+    let request = RangeRequest { range, limit: limit.unwrap_or(0), serializable: stale, count_only: count };
+    // Nothing is printed before the read is complete, so a failed one leaves no part of the range in a pipe.
+    let read = client.range(request).await?;
+    if let Some(count) = read.count {
+        return format.print(&count.to_string(), &json!({ "count": count }));
     }
-    let (first, mut counted, mut pages) = (page.revision, 0, 1);
-    loop {
-        match page.count {
-            Some(count) => counted += count,
-            None => page.kvs.iter().try_for_each(|kv| format.print(&pair(kv), &json_of(kv)))?,
-        }
-        request.limit = request.limit.saturating_sub(page.kvs.len() as u64);
-        let Some(last) = page.kvs.last().filter(|_| page.more && request.limit > 0) else { break };
-        request.range.key = [&last.key[..], &[0]].concat().into();
-        (page, pages) = (client.range(request.clone()).await?, pages + 1);
+    if !is_one_key {
+        return read.kvs.iter().try_for_each(|kv| format.print(&pair(kv), &json_of(kv)));
     }
-    if page.revision != first {
-        note(&format!("warning: the keys were read in pages, at revisions {first} to {}", page.revision));
-    } else if first == 0 && pages > 1 {
-        note(&format!("warning: the keys were read in {pages} pages, and may have changed in between"));
+    match read.kvs.first() {
+        None => Err(Failure(Exit::No, "the key does not exist".to_owned())),
+        Some(kv) if raw => Ok(io::stdout().write_all(&kv.value).and_then(|()| io::stdout().flush())?),
+        Some(kv) => format.print(&escape(&kv.value), &json_of(kv)),
     }
-    if count { format.print(&counted.to_string(), &json!({ "count": counted })) } else { Ok(()) }
 }
 
 async fn delete(client: &Client, range: KeyRange, format: Format) -> Result {

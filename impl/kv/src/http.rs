@@ -235,8 +235,12 @@ impl Caller {
 
     /// Sends a request on the client's behalf.
     async fn call(&self, request: Request) -> Result<Response> {
-        self.check(&request)?;
-        Ok(self.gateway.client.call(request).await?)
+        Ok(self.gateway.client.call(self.restrict(request)?).await?)
+    }
+
+    fn restrict(&self, request: Request) -> Result<Request> {
+        let restricted = self.permissions.restrict(Arc::new(request));
+        restricted.map(Arc::unwrap_or_clone).map_err(|reason| PERMISSION_DENIED.because(reason))
     }
 
     fn check(&self, request: &Request) -> Result {
@@ -250,9 +254,7 @@ fn unsupported(path: &str) -> Option<Error> {
         // Clients that have a password go on without it after this error.
         ("auth", "authenticate") => return Some(AUTH_NOT_ENABLED),
         ("auth", _) => "use client certificates and `serve --roles`",
-        ("kv", "compaction") => {
-            "the store keeps no old revisions, and `serve --history` limits the changes for watches"
-        }
+        ("kv", "compaction") => "`serve --history` limits the changes that the store keeps",
         ("election", "campaign" | "proclaim" | "leader" | "observe" | "resign") => "use /v3/lock/lock",
         ("cluster", "member/add" | "member/remove" | "member/update" | "member/promote") => "use `kv member`",
         ("maintenance", "snapshot") => "use `kv snapshot save`",

@@ -176,7 +176,7 @@ impl From<ClientError> for Failure {
         let exit = match error {
             ClientError::Refused(Refusal::Invalid(_)) => Exit::Usage,
             ClientError::Refused(Refusal::Denied(_)) => Exit::Denied,
-            ClientError::Refused(_) | ClientError::Rejected(_) => Exit::Rejected,
+            ClientError::Refused(_) | ClientError::Rejected(_) | ClientError::Interrupted(_) => Exit::Rejected,
             ClientError::Unavailable(_) => Exit::Unavailable,
             _ => Exit::Unknown,
         };

@@ -189,7 +189,7 @@ async fn serve_client<S: Service>(
 ) -> io::Result<()> {
     let (answers, mut queue) = mpsc::channel(CALLS);
     let room = Arc::new(handle.room_for_connection());
-    let adapter = gate.clone().map(|gate| Arc::new(move |output: &mut _| gate.adapt(output)) as Adapter<S::Output>);
+    let adapter = gate.clone().map(|gate| Arc::new(move |answer: &mut _| gate.adapt(answer)) as Adapter<S::Output>);
     let read = async {
         // A client that reads no answers gets no more places, so its requests stay in its socket.
         while let Ok(place) = answers.clone().reserve_owned().await
@@ -197,11 +197,7 @@ async fn serve_client<S: Service>(
         {
             slot.touch();
             let route = Route::Remote { number, place, room: room.clone(), adapter: adapter.clone() };
-            let admitted = match gate.as_ref().map_or(Ok(None), |gate| gate.admit(&mut command)) {
-                Ok(Some(check)) => check.await,
-                decided => decided.map(drop),
-            };
-            match admitted {
+            match gate.as_ref().map_or(Ok(()), |gate| gate.admit(&mut command)) {
                 Ok(()) => handle.submit(command, route),
                 Err(refusal) => route.refuse(refusal),
             }

@@ -33,21 +33,18 @@ pub(crate) trait Gate<C, O>: Send + Sync {
     /// Returns whether the client may use the room that is reserved for operators.
     fn is_operator(&self) -> bool;
 
-    /// Refuses a command, or prepares it for the node. If a check is still pending, the connection waits for it.
-    fn admit(&self, command: &mut C) -> Result<Option<PendingCheck>, Refusal>;
+    /// Refuses a command, or prepares it for the node.
+    fn admit(&self, command: &mut C) -> Result<(), Refusal>;
 
-    /// Prepares an output for the client.
-    fn adapt(&self, output: &mut O);
+    /// Prepares an answer for the client.
+    fn adapt(&self, answer: &mut Answer<O>);
 }
-
-/// A check of a command that must ask the node.
-pub(crate) type PendingCheck = std::pin::Pin<Box<dyn Future<Output = Result<(), Refusal>> + Send>>;
 
 /// Returns the gate for a client with this certificate.
 pub(crate) type Gates<C, O> = Arc<dyn Fn(Option<&Certificate>) -> Arc<dyn Gate<C, O>> + Send + Sync>;
 
 /// [`Gate::adapt`] of a connection.
-pub(super) type Adapter<O> = Arc<dyn Fn(&mut O) + Send + Sync>;
+pub(super) type Adapter<O> = Arc<dyn Fn(&mut Answer<O>) + Send + Sync>;
 
 /// The answer of a node to a command.
 pub type Answer<O> = Result<O, Refusal>;
@@ -197,8 +194,8 @@ impl<O: Serialize> Caller<O> {
         match self.route {
             Route::Local(sender) => drop(sender.send(answer)),
             Route::Remote { number, place, room, adapter } => {
-                if let (Some(adapt), Ok(output)) = (adapter, &mut answer) {
-                    adapt(output);
+                if let Some(adapt) = adapter {
+                    adapt(&mut answer);
                 }
                 let bytes = size(&answer);
                 let (answer, taken) = match (bytes > SMALL_ANSWER_BYTES).then(|| room.take(bytes)) {

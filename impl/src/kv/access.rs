@@ -1,11 +1,10 @@
 //! Roles: what the holder of a certificate may ask for. `docs/operating/settings.md` has the rules.
 
-mod leases;
 mod sessions;
 #[cfg(test)]
 mod tests;
 
-use super::{KeyRange, Op, Request, RequestOp, Transaction};
+use super::{KeyRange, Op, Request, RequestOp, RestrictedRequest, Transaction};
 use crate::drive::{Certificate, Refusal};
 use crate::locks::service;
 use crate::replicated::Bytes;
@@ -93,13 +92,37 @@ impl Roles {
 }
 
 impl Permissions {
-    /// Checks a request, whatever the state of the store. So both branches of a transaction must be allowed, and
-    /// a revocation needs the right to write all keys. A node also allows one if the lease has only writable keys.
+    /// Checks a request as far as that is possible without the state of the store. So both branches of a transaction
+    /// must be allowed, and a revocation needs the right to write all keys. A node also allows one if the lease has
+    /// only writable keys, and denies the use of a lease that has only other keys.
     ///
     /// # Errors
     /// [`Refusal::Denied`], with the first thing that is not allowed.
     pub fn check(&self, request: &Request) -> Result<(), Refusal> {
         self.require(|holder| holder.check(request))
+    }
+
+    /// Checks a request, and returns it as the leader must get it: with the writable keys, if the state of the store
+    /// decides whether it is allowed.
+    ///
+    /// # Errors
+    /// As for [`Self::check`].
+    #[doc(hidden)]
+    pub fn restrict(&self, request: Arc<Request>) -> Result<Arc<Request>, Refusal> {
+        let mut writable = None;
+        self.require(|holder| {
+            let depends_on_state = match *request {
+                Request::LeaseRevoke(_) => holder.any_write().map(|()| true)?,
+                Request::Lock(service::Request::Write { .. }) => holder.check(&request).map(|()| true)?,
+                _ => holder.check(&request).map(|()| !request.used_leases().is_empty())?,
+            };
+            if depends_on_state && !holder.covers(Access::Write, &KeyRange::prefix("")) {
+                writable = Some(holder.granted(Access::Write).cloned().collect());
+            }
+            Ok(())
+        })?;
+        let (Some(writable), Some((_, names))) = (writable, &self.0) else { return Ok(request) };
+        Ok(Arc::new(Request::Restricted(RestrictedRequest { names: names.join(", "), writable, request })))
     }
 
     /// Applies a rule to the current rights, unless the certificate may do everything or nothing.
@@ -127,6 +150,8 @@ impl Holder<'_> {
         };
         match request {
             Request::Range(read) => self.range(Access::Read, &read.range),
+            Request::RangeAt { read, .. } => self.range(Access::Read, &read.range),
+            Request::Scan(scan) => self.range(Access::Read, &scan.range),
             Request::Watch(watch) | Request::WatchWithPrevious(watch) => self.range(Access::Read, &watch.range),
             Request::Put(put) => self.key(Access::Write, &put.key),
             Request::DeleteRange(range) => self.range(Access::Write, range),
@@ -145,7 +170,7 @@ impl Holder<'_> {
             | Request::LeaseGrant { .. }
             | Request::LeaseGrantId { .. }
             | Request::LeaseKeepAlive(_) => self.any_write(),
-            // A lease can have any key. `check_revocation` looks at those that it has.
+            // A lease can have any key. After `restrict`, the leader looks at those that it has.
             Request::LeaseRevoke(_) => {
                 all_keys(Access::Write, "revoke a lease, which needs the right to write all keys")
             }

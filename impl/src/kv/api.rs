@@ -1,8 +1,10 @@
 //! The API. The order of fields and variants is part of the wire format and of the log's format.
 
+mod restricted;
 mod shards;
 mod transaction;
 
+pub use restricted::*;
 pub use shards::*;
 pub use transaction::*;
 
@@ -30,7 +32,7 @@ pub type Outcome = Result<Response, Rejection>;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Request {
-    /// Read keys.
+    /// Read one page of keys. Several pages need not show the same revision, so use `Client::range`.
     Range(RangeRequest),
     /// Set a key.
     Put(PutRequest),
@@ -120,6 +122,19 @@ pub enum Request {
     },
     /// Return the node's view of the shards, without asking a quorum. Only a cluster with shards knows this request.
     Shards,
+    /// Return the next keys of a range, as all shards had them at one moment. Only a cluster with shards knows this
+    /// request.
+    Scan(ScanRequest),
+    /// Read keys as they were at an earlier revision. Any node answers from its own history, with the result of a
+    /// `Transact` of this operation. It is busy until it has the revision.
+    RangeAt {
+        /// The revision.
+        revision: u64,
+        /// The keys.
+        read: RangeOp,
+    },
+    /// Execute a request for a role that may write only some keys. Nodes make these requests from those of clients.
+    Restricted(RestrictedRequest),
 }
 
 /// The answer to a request.
@@ -153,7 +168,7 @@ pub enum Response {
     Session(u64),
     /// Answers `Lock`.
     Lock(service::Response),
-    /// Answers `Transact`.
+    /// Answers `Transact` and `RangeAt`.
     Transact(TransactionResult),
     /// Answers `LeaseDetails`.
     LeaseDetails(LeaseDetails),
@@ -165,6 +180,8 @@ pub enum Response {
     ClientUrls(BTreeMap<NodeId, String>),
     /// Answers `Shards`.
     Shards(Box<ShardsResponse>),
+    /// Answers `Scan`.
+    Scan(ScanResponse),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -189,7 +206,7 @@ pub enum Rejection {
     /// The session has ended, or has a later request. An earlier attempt may have taken effect.
     #[error("the session has ended")]
     SessionExpired,
-    /// The node does not have the snapshot.
+    /// The node does not have the snapshot, or the clones of a scan.
     #[error("the transfer of the snapshot was interrupted; try again")]
     SnapshotNotFound,
     /// Another lease has the identifier.
@@ -208,6 +225,9 @@ pub enum Rejection {
     /// A transaction over several shards has aborted for this reason. Only a cluster with shards gives it.
     #[error("the transaction has aborted: {0}")]
     Aborted(String),
+    /// The role of a `Restricted` request does not allow it. A client gets this as `Refusal::Denied`.
+    #[error("permission denied: {0}")]
+    Denied(String),
 }
 
 /// The keys from `key` up to, but without, `range_end`.
@@ -241,7 +261,7 @@ pub struct KeyValue {
 pub struct RangeRequest {
     /// The keys.
     pub range: KeyRange,
-    /// The greatest number of keys, or 0. In any case, an answer ends after 1,000 keys or 4 MiB.
+    /// The greatest number of keys, or 0. One page ends after 1,000 keys or 4 MiB in any case.
     pub limit: u64,
     /// Whether the node answers from its own state, which may be stale, without asking a quorum.
     pub serializable: bool,
@@ -457,6 +477,7 @@ impl Request {
             Self::Txn(txn) => txn.success.iter().chain(&txn.failure).any(|op| !matches!(op, RequestOp::Range(_))),
             Self::Transact(transaction) => transaction.writes(),
             Self::Lock(request) => request.writes(),
+            Self::Restricted(restricted) => restricted.request.writes(),
             Self::Range(_)
             | Self::Watch(_)
             | Self::LeaseTimeToLive(_)
@@ -469,7 +490,9 @@ impl Request {
             | Self::LeaseList
             | Self::WatchWithPrevious(_)
             | Self::ClientUrls { .. }
-            | Self::Shards => false,
+            | Self::Shards
+            | Self::Scan(_)
+            | Self::RangeAt { .. } => false,
             _ => true,
         }
     }
@@ -480,6 +503,7 @@ impl Request {
             Self::Range(RangeRequest { serializable, .. })
             | Self::Transact(Transaction { serializable, .. })
             | Self::ClientUrls { serializable } => *serializable,
+            Self::RangeAt { .. } => true,
             _ => false,
         }
     }
@@ -534,6 +558,13 @@ impl RangeResponse {
             kvs = Vec::from_iter(kvs.pop().filter(|_| more));
         }
         Self { revision, kvs, more, count }
+    }
+}
+
+impl KeyValue {
+    /// Returns the least key that is greater than this one.
+    pub(super) fn successor(&self) -> Bytes {
+        [&self.key[..], &[0]].concat().into()
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod admin;
 mod certificates;
+mod ranges;
 mod router;
 
 pub(super) use admin::statuses;
@@ -10,8 +11,8 @@ use super::serve::Boxed;
 use super::validate::validate;
 use super::{
     Bug, Call, Compare, CompareResult, CompareTarget, DeleteRangeResponse, Event, KeyRange, KeyValue, LeaseResponse,
-    Outcome, PutRequest, RangeRequest, RangeResponse, Rejection, Request, RequestOp, Response, Transaction,
-    TransactionResult, TxnRequest, TxnResponse, WatchRequest,
+    Outcome, PutRequest, Rejection, Request, RequestOp, Response, Transaction, TransactionResult, TxnRequest,
+    TxnResponse, WatchRequest,
 };
 use crate::Planted;
 use crate::drive::{Answer, Identity, Refusal, Tls};
@@ -72,6 +73,9 @@ pub enum ClientError {
     /// No node has accepted the request in time.
     #[error("the cluster is unavailable: {0}")]
     Unavailable(String),
+    /// A range of several pages could not be read at one revision.
+    #[error("the range could not be read at one revision: {0}")]
+    Interrupted(String),
     /// The request may have taken effect, or still do so.
     #[error("the request may or may not take effect: {0}")]
     Unknown(String),
@@ -140,11 +144,6 @@ impl Client {
     /// Reads a key. The read is linearizable.
     pub async fn get(&self, key: impl Into<Bytes>) -> Result<Option<Arc<KeyValue>>> {
         Ok(self.range(KeyRange::key(key).into()).await?.kvs.pop())
-    }
-
-    /// Reads the keys of a range that fit into one answer.
-    pub async fn range(&self, request: RangeRequest) -> Result<RangeResponse> {
-        call!(self, Request::Range(request), Response::Range(response) => response)
     }
 
     /// Returns the current revision, or 0 if the store has shards.

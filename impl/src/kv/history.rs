@@ -1,4 +1,4 @@
-//! The latest changes of keys, for watches.
+//! The latest changes of keys, for watches and for reads at earlier revisions.
 //!
 //! A change keeps the keys that it has replaced or deleted. Each of them was either in the store before the oldest
 //! change, or put by a change that is still there. So the store and its history together hold at most the quota, the
@@ -7,7 +7,7 @@
 use super::contents::{Seq, compare_by};
 use super::keyspace::{Keys, Keyspace};
 use super::size::{Page, Size};
-use super::{ANSWER_BYTES, Event, KeyRange, KeyValue, Rejection, WatchRequest, WatchResponse};
+use super::{ANSWER_BYTES, ANSWER_KEYS, Event, KeyRange, KeyValue, Rejection, WatchRequest, WatchResponse};
 use crate::replicated::discard;
 use crate::tree::{Tree, Weight};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -198,6 +198,38 @@ impl History {
             }
         }
         Ok((WatchResponse { events, next_revision }, previous))
+    }
+
+    /// Returns the keys that a range had at a revision, by undoing the later changes in a clone of the current keys. If
+    /// that takes more work than any answer, the revision counts as compacted.
+    pub(super) fn keys_at(&self, current: &Keyspace, range: &KeyRange, revision: u64) -> Result<Keyspace, Rejection> {
+        let first_undone = revision.saturating_add(1);
+        let oldest = self.oldest.max(self.oldest_with_previous);
+        let compacted = Rejection::Compacted { oldest: oldest.max(first_undone.saturating_add(1)) };
+        let later = self.changes.slice(self.changes.rank(&(first_undone, 0))..self.changes.len());
+        let mut budget = ANSWER_KEYS as usize;
+        if first_undone < oldest || later.positions().len() > budget {
+            return Err(compacted);
+        }
+
+        // A key that is put back must not be taken for a hidden key of its lease.
+        let mut keys = current.clone().remove_range(range);
+        keys.purge(&mut budget);
+        if keys.hidden_leases() > 0 {
+            return Err(compacted);
+        }
+
+        let mut keys = keys.with_hidden().clone();
+        for (&(revision, _), change) in later.rev() {
+            for (event, old) in change.events(revision, range) {
+                budget = budget.checked_sub(1).ok_or_else(|| compacted.clone())?;
+                match old {
+                    Some(old) => keys.insert(old.key.clone(), old.clone()),
+                    None => keys.remove(&event.kv().key),
+                };
+            }
+        }
+        Ok(keys.into())
     }
 
     /// Returns whether the next answer to a watch may have many events of one deletion.

@@ -98,6 +98,11 @@ impl Leases {
         Ok(LeaseDetails { id, granted_ttl_ms: lease.ttl_ms, ttl_ms: lease.ttl_ms, keys })
     }
 
+    /// Returns the keys of a lease. One that does not exist has none.
+    pub(super) fn keys(&self, id: u64) -> Keys {
+        self.by_id.get(&id).map(|lease| self.current(lease).keys).unwrap_or_default()
+    }
+
     pub(super) fn ids(&self) -> Result<Vec<u64>, Rejection> {
         (self.len() as u64 <= ANSWER_KEYS)
             .then(|| self.by_id.iter().map(|(id, _)| *id).collect())

@@ -6,6 +6,7 @@ mod floor;
 mod leases;
 mod locks;
 mod metrics;
+mod rights;
 mod status;
 
 use super::backup::Downloads;
@@ -25,6 +26,7 @@ use crate::replicated::{
 use clock::QuorumClock;
 pub(super) use floor::{WallClock, clock};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
+use rights::Revocations;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -63,6 +65,7 @@ pub struct Node<L> {
     /// The deadlines of the leases, by `clock`.
     expiry: Expiry,
     downloads: Downloads,
+    revocations: Revocations,
     /// The master of the lock service.
     ///
     /// Invariant: it exists exactly while the node leads.
@@ -156,7 +159,8 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
     }
 
     fn submit(&mut self, now: Time, operations: impl IntoIterator<Item = Self::Request>, effects: &mut Effects<Self>) {
-        let for_log: Vec<_> = operations.into_iter().filter_map(|call| self.route(now, call, effects)).collect();
+        let route = |call| self.route(now, call, effects).and_then(|operation| self.hold_back(operation));
+        let for_log: Vec<_> = operations.into_iter().filter_map(route).collect();
         self.with_server(now, effects, |server, inner| server.submit(now, for_log, inner));
     }
 
@@ -230,7 +234,7 @@ impl<L: ReplicatedLog<Entry>> Service for Node<L> {
     }
 
     fn validate(call: &Call) -> Result<(), String> {
-        if *call.request == Request::Shards {
+        if matches!(*call.request, Request::Shards | Request::Scan(_)) {
             return Err("this cluster has no shards".to_owned());
         }
         validate(&call.request)
@@ -271,6 +275,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             last_awaited: 0,
             expiry: Expiry::new(config.planted),
             downloads: Downloads::default(),
+            revocations: Revocations::default(),
             master: None,
             master_settled: Time::default(),
             inherited_index: None,
@@ -294,12 +299,16 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let reply = match &*call.request {
             Request::Status => done(Ok(self.describe_with_founders())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
+            Request::RangeAt { revision, .. } if *revision > self.store().revision() => Reply::Busy { id },
             request if self.reads_locally(request) => done(self.store().read(&call.request)),
             _ if !self.leads && self.is_disk_full => self.not_leader(id),
             Request::Watch(watch) => self.watch(now, id, watch.clone(), false)?,
             Request::WatchWithPrevious(watch) => self.watch(now, id, watch.clone(), true)?,
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
-            Request::MoveLeader(_) if !self.leads => self.not_leader(id),
+            Request::MoveLeader(_) | Request::Restricted(_) if !self.leads => self.not_leader(id),
+            Request::Restricted(restricted) => {
+                return self.route_restricted(now, id, call.session, restricted, effects);
+            }
             Request::MoveLeader(to) => done(self.move_leader(now, *to, effects)),
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
@@ -456,6 +465,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         if self.leads && must_configure {
             self.configure(now, effects);
         }
+        self.decide_revocations(now, effects);
         self.await_commit(effects);
         self.end_step();
     }

@@ -186,13 +186,13 @@ async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
         let handle = handle.clone();
         Box::pin(async move { handle.call(call).await })
     };
-    client.attach(&identity, call_node.clone());
+    client.attach(&identity, call_node);
     // The task ends when the set is dropped.
     let mut tasks = JoinSet::new();
     if options.shards.is_none() {
         tasks.spawn(advertise(client, options.id, options.client_url).in_current_span());
     }
-    let handle = driver.handle().with_gates(options.roles.map(|roles| roles.gates(Arc::new(call_node))));
+    let handle = driver.handle().with_gates(options.roles.map(Roles::gates));
     let network = Tcp::start_on(listener, handle, &identity, options.network);
     tracing::info!(cluster = %identity.cluster, protocol = %identity.protocol, "listening on {address}");
     Ok(driver.run(network, stop).await?)

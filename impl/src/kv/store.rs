@@ -250,6 +250,7 @@ impl Store {
                 Response::Txn(TxnResponse { revision: self.revision(), succeeded, responses })
             }
             Request::Transact(transaction) => Response::Transact(self.read_transaction(transaction)?),
+            Request::RangeAt { revision, read } => Response::Transact(self.read_at(*revision, read)?),
             Request::WatchWithPrevious(watch) => {
                 let (response, previous) = self.watch(watch, true)?;
                 Response::WatchWithPrevious(response, previous)

@@ -36,6 +36,16 @@ impl Store {
         self.read_plan(&self.plan(transaction, &mut budget)?, &mut budget)
     }
 
+    /// Reads keys as they were at a revision that the store has reached.
+    pub(super) fn read_at(&self, revision: u64, read: &RangeOp) -> Result<TransactionResult> {
+        let transaction = Op::Range(read.clone()).into();
+        if revision >= self.revision() {
+            return self.read_transaction(&transaction);
+        }
+        let keys = self.history.keys_at(&self.keys, &read.range, revision)?;
+        Self { changes: revision.saturating_sub(1), keys, ..Self::default() }.read_transaction(&transaction)
+    }
+
     /// Executes a transaction whose changes get this revision.
     pub(super) fn transact(&mut self, transaction: &Transaction, revision: u64) -> Result<TransactionResult> {
         let mut budget = Budget::new();

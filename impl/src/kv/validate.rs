@@ -6,6 +6,12 @@ pub(super) fn validate(request: &Request) -> Result<(), String> {
     match request {
         Request::Range(read) => check_range(&read.range),
         Request::Watch(watch) | Request::WatchWithPrevious(watch) => check_range(&watch.range),
+        Request::Scan(scan) => check_range(&scan.range),
+        Request::RangeAt { read, .. } => check_range(&read.range),
+        Request::Restricted(restricted) => match &*restricted.request {
+            request if request.writes() && !matches!(request, Request::Restricted(_)) => validate(request),
+            _ => Err("only a plain write can be restricted".to_owned()),
+        },
         Request::DeleteRange(range) => check_range(range),
         Request::Put(put) => check_key(&put.key),
         Request::Txn(txn) => check_txn(txn),

@@ -8,19 +8,40 @@ use super::Caller;
 use super::encode::{Header, Json};
 use super::error::{COMPACTED, Error, FUTURE_REVISION, KEY_NOT_FOUND, Result, TOO_MANY_REQUESTS, wrong_response};
 use hyper::body::Bytes;
-use proofmark_impl::kv::{KeysResult, Op, OpResult, PutRequest, Request, Response, Transaction, TransactionResult};
+use proofmark_impl::kv::{
+    KeysResult, Op, OpResult, PutRequest, RangeOp, Request, Response, Transaction, TransactionResult,
+};
 use request::Operation;
 use std::cmp::Ordering;
 use tokio::time::timeout;
 
 impl Caller {
     pub(super) async fn range(&self, range: Range) -> Result<Bytes> {
-        let mut transaction = Transaction::from(Op::Range(range.op()?));
-        transaction.serializable = range.serializable.0;
-        let result = only_keys(self.transact(transaction).await?)?;
-        check_revision(&range, result.revision)?;
-        let header = self.gateway.header(result.revision).await;
+        let read = range.op()?;
+        let (current, result) = if let Some(revision) = range.revision() {
+            self.read_at(revision, read, range.serializable.0).await?
+        } else {
+            let mut transaction = Transaction::from(Op::Range(read));
+            transaction.serializable = range.serializable.0;
+            let result = only_keys(self.transact(transaction).await?)?;
+            (result.revision, result)
+        };
+        let header = self.gateway.header(current).await;
         self.hold(Json::message(|json| write_range(json.header(header), &result)), false)
+    }
+
+    /// Returns the current revision, and the keys as they were at another.
+    async fn read_at(&self, revision: u64, read: RangeOp, serializable: bool) -> Result<(u64, KeysResult)> {
+        let request = Request::RangeAt { revision, read };
+        self.check(&request)?;
+        let mut nothing = Transaction::default();
+        nothing.serializable = serializable;
+        let current = self.transact(nothing).await?.revision;
+        if revision > current {
+            return Err(FUTURE_REVISION);
+        }
+        let Response::Transact(result) = self.call(request).await? else { return Err(wrong_response()) };
+        Ok((current, only_keys(result)?))
     }
 
     pub(super) async fn put(&self, put: Put) -> Result<Bytes> {
@@ -145,11 +166,13 @@ fn keys_result(revision: u64, count: u64) -> KeysResult {
     result
 }
 
-/// Checks that a read was made at the revision that it has asked for. The store keeps only the current one.
+/// Checks that a read in a transaction was made at the revision that it has asked for.
 fn check_revision(range: &Range, current: u64) -> Result {
     match range.revision().map(|wanted| wanted.cmp(&current)) {
         None | Some(Ordering::Equal) => Ok(()),
-        Some(Ordering::Less) => Err(COMPACTED.because("the store keeps only the current revision")),
+        Some(Ordering::Less) => {
+            Err(COMPACTED.because("a transaction reads only the current revision; use /v3/kv/range"))
+        }
         Some(Ordering::Greater) => Err(FUTURE_REVISION),
     }
 }

@@ -61,12 +61,14 @@ impl Caller {
         }
     }
 
-    /// Revokes a lease whose ID the gateway has chosen for a request that has failed. This needs no rights, and goes on
-    /// in the background while the cluster is unavailable.
+    /// Revokes a lease whose ID the gateway has chosen for a request that has failed. This goes on in the
+    /// background while the cluster is unavailable. If the client may not revoke the lease, it is left to expire.
     pub(super) fn discard_lease(&self, id: u64) -> JoinHandle<()> {
         let (client, deadline) = (self.gateway.client.clone(), Instant::now() + DISCARD_TIME);
+        let revocation = self.restrict(Request::LeaseRevoke(id));
         tokio::spawn(async move {
-            while let Err(ClientError::Unavailable(_) | ClientError::Unknown(_)) = client.lease_revoke(id).await
+            let Ok(revocation) = revocation else { return };
+            while let Err(ClientError::Unavailable(_) | ClientError::Unknown(_)) = client.call(revocation.clone()).await
                 && Instant::now() < deadline
             {
                 sleep(RETRY).await;
@@ -75,9 +77,7 @@ impl Caller {
     }
 
     pub(super) async fn revoke(&self, Lease { id }: Lease) -> Result<Bytes> {
-        let (id, client) = (id.0.cast_unsigned(), &self.gateway.client);
-        self.permissions.check_revocation(id, |read| client.call(read)).await?;
-        client.lease_revoke(id).await?;
+        self.call(Request::LeaseRevoke(id.0.cast_unsigned())).await?;
         // The revision must include the deletion of the lease's keys.
         let header = self.gateway.confirmed_header().await;
         Ok(Json::message(|json| _ = json.header(header)).into())

@@ -1,5 +1,7 @@
 //! etcd's HTTP API, on processes. The tests in `tests/clients` compare its answers with those of etcd.
 
+mod ranges;
+
 use crate::cluster::{assert_has, in_time, ports, wait_for, wait_until};
 use crate::process::{Process, Shell};
 use base64::Engine;
@@ -271,7 +273,6 @@ async fn what_is_unsupported_or_invalid_is_refused_and_changes_nothing() {
         ("kv/put", json!({"key": b64("new"), "ignore_value": true}), 400, "etcdserver: key not found"),
         ("kv/put", json!({"key": key, "value": "AAAA".repeat(400_000)}), 429, "database space exceeded"),
         ("kv/put", json!({"key": key, "value": "AAAA".repeat(600_000)}), 400, "etcdserver: request is too large"),
-        ("kv/range", json!({"key": key, "revision": revision - 1}), 400, "has been compacted"),
         ("kv/range", json!({"key": key, "revision": revision + 1}), 400, "is a future revision"),
         ("kv/txn", json!({"success": [{"request_txn": {"success": [read_at(1)]}}]}), 400, "has been compacted"),
         ("kv/txn", json!({"success": [put, read_at(revision)]}), 400, "has been compacted"),

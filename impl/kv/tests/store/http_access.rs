@@ -183,6 +183,8 @@ async fn a_denied_lock_leaves_nothing_and_a_role_revokes_the_leases_of_its_keys(
     assert_answer(&grant(8).await, 200, "TTL");
     assert_answer(&ask(&ops, "lock/lock", lock("r/l", 8)).await, 200, "key");
     assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 8 })).await, 403, "a key that it may not write");
+    assert_answer(&ask(&app, "lock/lock", lock("a/l", 8)).await, 403, "may not use lease 8");
+    assert_has(&ask(&app, "lease/keepalive", json!({ "ID": 8 })).await, "may not use lease 8");
 
     // A request that loses its rights while it waits leaves the queue.
     assert_answer(&grant(9).await, 200, "TTL");

@@ -57,6 +57,7 @@ mod mock;
 mod operations;
 mod process;
 mod protocols;
+mod ranges;
 mod restore;
 mod roles;
 mod settings;

@@ -36,17 +36,9 @@ async fn fill(client: &Client, keys: usize) {
     }
 }
 
-/// Reads all keys with a prefix, page by page.
+/// Reads all keys with a prefix.
 async fn read_all(client: &Client, prefix: &'static str) -> Vec<Arc<KeyValue>> {
-    let (mut range, mut kvs) = (KeyRange::prefix(prefix), Vec::new());
-    loop {
-        let page = client.range(range.clone().into()).await.unwrap();
-        kvs.extend(page.kvs);
-        if !page.more {
-            return kvs;
-        }
-        range.key = [&kvs.last().unwrap().key[..], &[0]].concat().into();
-    }
+    client.range(KeyRange::prefix(prefix).into()).await.unwrap().kvs
 }
 
 /// Waits until no shard moves, and the placement satisfies a condition.

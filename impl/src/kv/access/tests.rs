@@ -1,6 +1,7 @@
 use super::*;
 use crate::kv::{
-    Compare, CompareResult, CompareTarget, Condition, DeleteOp, PutOp, PutRequest, TxnRequest, WatchRequest,
+    Compare, CompareResult, CompareTarget, Condition, DeleteOp, PutOp, PutRequest, ScanRequest, TxnRequest,
+    WatchRequest,
 };
 use proofmark_core::NodeId;
 use proptest::collection::vec;
@@ -53,6 +54,8 @@ fn each_request_needs_its_rights() {
         (vec![read("a/")], vec![Request::Range(range.clone().into()), Request::Watch(watch.clone())]),
         (vec![read("a/")], vec![Request::WatchWithPrevious(watch), Request::Lock(service::Request::Watch(view))]),
         (vec![read("a/")], vec![Request::Lock(service::Request::Read("a/1".into()))]),
+        (vec![read("a/")], vec![Request::RangeAt { revision: 1, read: range.clone().into() }]),
+        (vec![read("a/")], vec![Request::Scan(ScanRequest { range: range.clone(), ..ScanRequest::default() })]),
         (vec![write("a/")], vec![Request::Put(put()), Request::DeleteRange(range)]),
         (vec![read("a/"), write("a/")], vec![Request::Lock(acquire)]),
         (vec![read("")], vec![Request::LeaseList, Request::LeaseDetails { id: 1, keys: true }]),
@@ -81,16 +84,27 @@ fn each_request_needs_its_rights() {
     }
 }
 
-#[tokio::test]
-async fn a_revocation_is_denied_if_the_keys_cannot_be_checked_or_the_role_only_reads() {
-    use crate::kv::{ClientError, Rejection};
-    let check = async |right| {
-        let too_many = |_| std::future::ready(Err(ClientError::Rejected(Rejection::AnswerTooLarge)));
-        holding([right]).check_revocation(1, too_many).await.map_err(|error| error.to_string())
-    };
-    assert_eq!(check(write("")).await, Ok(()));
-    assert!(check(write("a/")).await.unwrap_err().contains("may not revoke a lease with this many keys"));
-    assert!(check(read("")).await.unwrap_err().ends_with("may not write any key"));
+#[test]
+fn a_request_is_restricted_if_the_state_decides_whether_it_is_allowed() {
+    let leased = PutRequest { lease: 1, ..put() };
+    let nested = Transaction::new(vec![], vec![], vec![Op::Txn(Op::Put(leased.clone().into()).into())]);
+    let requests = [
+        Request::LeaseRevoke(1),
+        Request::LeaseKeepAlive(1),
+        Request::Put(leased.clone()),
+        Request::Txn(TxnRequest { failure: vec![RequestOp::Put(leased)], ..TxnRequest::default() }),
+        Request::Transact(nested),
+    ];
+    for request in requests.map(Arc::new) {
+        let restrict = |right| holding([right]).restrict(request.clone());
+        let writable = vec![KeyRange::prefix("a/")];
+        let restricted = RestrictedRequest { names: "app".to_owned(), writable, request: request.clone() };
+        assert_eq!(restrict(write("a/")), Ok(Arc::new(Request::Restricted(restricted))));
+        assert_eq!(restrict(write("")), Ok(request.clone()));
+        assert!(matches!(restrict(read("")), Err(Refusal::Denied(_))), "{request:?}");
+    }
+    let plain = Arc::new(Request::Put(put()));
+    assert_eq!(holding([write("a/")]).restrict(plain.clone()), Ok(plain));
 }
 
 #[test]

@@ -1,8 +1,11 @@
-//! The answer to `Shards`. The order of fields is part of the wire format.
+//! The requests and answers of a store with shards. The order of fields is part of the wire format.
 
+use super::{KeyRange, KeyValue};
+use crate::replicated::Bytes;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// A node's view of the shards.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -46,4 +49,37 @@ pub struct ReplicaStatus {
     pub db_size: u64,
     /// The number of transactions that hold locks in it.
     pub prepared: u64,
+}
+
+/// A request for the next keys of a range. A scan returns the keys of one shard after those of another.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ScanRequest {
+    /// The keys. A later request of the same scan may ask for fewer.
+    pub range: KeyRange,
+    /// Whether the keys are only counted.
+    pub count_only: bool,
+    /// The cursor from the last answer, which only the same node knows. Without one, a new scan begins.
+    pub cursor: Option<Cursor>,
+}
+
+/// Some keys of one shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ScanResponse {
+    /// The keys in ascending order, unless they are only counted.
+    pub kvs: Vec<Arc<KeyValue>>,
+    /// Their number.
+    pub count: u64,
+    /// The place at which the scan continues, unless it is complete.
+    pub next: Option<Cursor>,
+}
+
+/// A place in a scan.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Cursor {
+    /// The epoch and the number of the attempt that has pinned the shards. No other scan of the cluster has them.
+    pub(in crate::kv) scan: (u64, u64),
+    pub(in crate::kv) shard: u16,
+    pub(in crate::kv) key: Bytes,
 }

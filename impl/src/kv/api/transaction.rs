@@ -203,7 +203,7 @@ impl From<KeyRange> for DeleteOp {
 }
 
 /// Reads a nested value. postcard has no limit of depth, so a frame could otherwise overflow the stack.
-fn nested<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
+pub(super) fn nested<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
     thread_local!(static DEPTH: Cell<usize> = const { Cell::new(0) });
     let depth = DEPTH.get();
     if depth == Transaction::MAX_DEPTH {

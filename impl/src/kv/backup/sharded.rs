@@ -45,7 +45,11 @@ impl Chunk {
 
     /// Returns the key at which the next chunk of the shard begins, if there is one.
     pub(in crate::kv) fn next_key(&self) -> Option<Bytes> {
-        self.kvs.last().filter(|_| self.more).map(|last| [&last.key[..], &[0]].concat().into())
+        self.kvs.last().filter(|_| self.more).map(|last| last.successor())
+    }
+
+    pub(in crate::kv) fn into_kvs(self) -> Vec<Arc<KeyValue>> {
+        self.kvs
     }
 }
 

@@ -88,7 +88,7 @@ impl Router {
         };
         let (deadline, mut attempts, mut backoff) = (deadline + held, Attempts::default(), Backoff::default());
         // A node that does not answer must not use up a lease.
-        let is_renewal = matches!(*call.request, Request::LeaseKeepAlive(_));
+        let is_renewal = matches!(call.request.unrestricted(), Request::LeaseKeepAlive(_));
         let mut patience = self.options.attempt_timeout.min(if is_renewal { FIRST_RENEWAL } else { Duration::MAX });
         let error = loop {
             let route = if self.is_local { None } else { Some(self.route()?) };
@@ -142,7 +142,12 @@ impl Router {
     fn needs_shards(&self, call: &Call) -> bool {
         let has_keys = matches!(
             *call.request,
-            Request::Range(_) | Request::Put(_) | Request::DeleteRange(_) | Request::Txn(_) | Request::Snapshot
+            Request::Range(_)
+                | Request::Put(_)
+                | Request::DeleteRange(_)
+                | Request::Txn(_)
+                | Request::Snapshot
+                | Request::Scan(_)
         );
         has_keys && self.protocol().as_deref().and_then(shards_in).is_some()
     }
@@ -168,8 +173,9 @@ impl Router {
             if connection.is_closed() {
                 return Err("the connection has ended".to_owned());
             }
+            let call = for_version(call, connection.welcome().version)?;
             *in_doubt += 1;
-            let answer = connection.call(call.clone()).await.map_err(|error| error.to_string())?;
+            let answer = connection.call(call).await.map_err(|error| error.to_string())?;
             *in_doubt -= u32::from(!matches!(answer, Err(Refusal::Unknown)));
             Ok(answer)
         };
@@ -230,8 +236,25 @@ impl Route {
     }
 }
 
+/// Returns a call as a node with this version of the protocol can read it, or the reason why another node must get it.
+fn for_version(call: &Call, version: u16) -> std::result::Result<Call, String> {
+    let missing = |ability| Err(format!("it runs an earlier release, which cannot {ability}; upgrade it"));
+    match &*call.request {
+        _ if version >= 5 => Ok(call.clone()),
+        Request::Scan(_) => missing("read several pages of shards at one moment"),
+        Request::RangeAt { .. } => missing("read at an earlier revision"),
+        Request::Restricted(restricted) => match *restricted.request {
+            Request::LeaseRevoke(_) => missing("check the keys of a lease when it revokes it"),
+            // Such a leader allows this to its own clients too, and leases must not expire during an upgrade.
+            _ => Ok(Call { session: call.session, request: restricted.request.clone() }),
+        },
+        _ => Ok(call.clone()),
+    }
+}
+
 fn conclude(answer: Answer<Outcome>) -> Attempt {
     match answer {
+        Ok(Err(Rejection::Denied(reason))) => Ok(Err(Refusal::Denied(reason).into())),
         Ok(outcome) => Ok(outcome.map_err(ClientError::Rejected)),
         Err(refusal @ (Refusal::NotLeader(_) | Refusal::Busy | Refusal::Unknown)) => Err(refusal.to_string()),
         Err(refusal) => Ok(Err(refusal.into())),

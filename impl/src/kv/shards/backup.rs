@@ -5,6 +5,7 @@
 //! that the client asks for. So it never holds more than a chunk. A fetch names its first key, and is safe to repeat.
 
 mod pins;
+mod scans;
 #[cfg(test)]
 mod tests;
 
@@ -18,11 +19,12 @@ use crate::locks::service::Locks;
 use crate::replicated::{self, Bytes};
 use pins::Pins;
 use proofmark_core::{NodeId, Time};
+use scans::Scans;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The clones that a node has pinned, and the downloads of its clients.
+/// The clones that a node has pinned, and the downloads and scans of its clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Backups {
     pins: Pins,
@@ -30,6 +32,7 @@ pub(super) struct Backups {
     ///
     /// Invariant: there are at most `DOWNLOADS`.
     downloads: BTreeMap<u64, Download>,
+    pub(super) scans: Scans,
 }
 
 /// A message between the client's node and one that has clones.
@@ -161,6 +164,9 @@ impl Backups {
                     store.map(|store| Chunk::read(store, position.key.clone(), tuned!(ChunkBytes, PART_BYTES) as u64));
                 outputs.messages.push((from, Message { attempt, body: Body::Fetched(position, chunk) }));
             }
+            Body::Fetched(position, chunk) if self.scans.has(attempt) => {
+                self.scans.handle_chunk(attempt, &position, chunk, &mut outputs);
+            }
             Body::Fetched(position, chunk) => self.handle_chunk(attempt, &position, chunk, &mut outputs),
             Body::Keep => drop(self.pins.keep(now, attempt)),
             Body::Release => self.pins.remove(attempt),
@@ -172,6 +178,7 @@ impl Backups {
     pub(super) fn tick(&mut self, now: Time) -> Outputs {
         let mut outputs = Outputs::default();
         self.pins.expire(now);
+        self.scans.tick(now, &mut outputs);
         for (_, download) in
             self.downloads.extract_if(.., |_, download| now - download.used >= tuned!(DownloadIdle, IDLE))
         {
@@ -189,6 +196,7 @@ impl Backups {
 
     pub(super) fn check_invariants(&self, shards: u16) {
         self.pins.check_invariants();
+        self.scans.check_invariants();
         assert!(self.downloads.len() <= DOWNLOADS, "too many downloads are running");
         for Download { nodes, next, buffer, waiting, .. } in self.downloads.values() {
             assert!(nodes.len() == usize::from(shards), "a download does not have one clone for each shard");
@@ -257,6 +265,13 @@ impl Message {
 }
 
 impl Outputs {
+    /// Adds one message for each node that has clones.
+    fn broadcast(&mut self, nodes: &[NodeId], attempt: AttemptId, body: &Body) {
+        for &to in nodes.iter().collect::<BTreeSet<_>>() {
+            self.messages.push((to, Message { attempt, body: body.clone() }));
+        }
+    }
+
     pub(super) fn send(self, step: &mut Step) {
         for (to, message) in self.messages {
             step.send(to, Item::Backup(message));
@@ -279,9 +294,7 @@ impl Download {
     }
 
     fn broadcast(&self, body: &Body, outputs: &mut Outputs) {
-        for &to in self.nodes.iter().collect::<BTreeSet<_>>() {
-            outputs.messages.push((to, Message { attempt: self.attempt, body: body.clone() }));
-        }
+        outputs.broadcast(&self.nodes, self.attempt, body);
     }
 
     fn end(self, outputs: &mut Outputs) {

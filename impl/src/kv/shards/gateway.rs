@@ -10,6 +10,7 @@ use crate::kv::{self, Call, Rejection, Request, watches};
 use crate::replicated::Response;
 use proofmark_core::{NodeId, Time};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -80,7 +81,7 @@ impl Gateway {
     fn forward(&mut self, id: u64, target: Target, call: Call, spans_shards: bool, step: &mut Step) {
         let repeat_at = step.now + retransmission_delay(&call);
         let deadline = step.now + tuned!(GatewayTimeout, TIMEOUT);
-        self.send(target, Item::Forward { to: target, id, call: call.clone() }, step);
+        self.send(target, forwarded(target, id, &call), step);
         self.calls.insert(id, Pending { target, call, spans_shards, is_repeated: false, repeat_at, deadline });
     }
 
@@ -134,13 +135,10 @@ impl Gateway {
         }
     }
 
-    /// Forgets a call for a backup, which the node answers with a download. Returns whether such a call was pending.
-    pub(super) fn end_backup(&mut self, id: u64) -> bool {
-        let is_backup = self.calls.get(&id).is_some_and(|pending| *pending.call.request == Request::Snapshot);
-        if is_backup {
-            self.calls.remove(&id);
-        }
-        is_backup
+    /// Forgets and returns a pending request for a backup or a scan, which the node answers from the pinned clones.
+    pub(super) fn end_pinning(&mut self, id: u64) -> Option<Arc<Request>> {
+        let pins = matches!(*self.calls.get(&id)?.call.request, Request::Snapshot | Request::Scan(_));
+        if pins { self.calls.remove(&id).map(|pending| pending.call.request) } else { None }
     }
 
     /// Learns of a group's leader from a node. If that leader is new, it gets the group's calls.
@@ -199,10 +197,16 @@ impl Gateway {
             pending.is_repeated = true;
             pending.repeat_at = step.now + retransmission_delay(&pending.call);
             mutate!(step.settings, ForwardsWithNewNumber => pending.call.session.iter_mut().for_each(|id| id.1 += 1));
-            self.send(pending.target, Item::Forward { to: pending.target, id, call: pending.call.clone() }, step);
+            self.send(pending.target, forwarded(pending.target, id, &pending.call), step);
         }
         self.calls = calls;
     }
+}
+
+/// Returns the message for a call. The leaders pin their shards for a scan exactly as for a backup.
+fn forwarded(to: Target, id: u64, call: &Call) -> Item {
+    let call = if matches!(*call.request, Request::Scan(_)) { Request::Snapshot.into() } else { call.clone() };
+    Item::Forward { to, id, call }
 }
 
 /// Returns the time after which a call is repeated. A leader holds a watch back on purpose.

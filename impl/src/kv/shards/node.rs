@@ -289,8 +289,7 @@ impl Service for Node {
     fn validate(call: &Call) -> Result<(), String> {
         match unsupported(call) {
             Some(problem) => Err(problem.to_owned()),
-            None if *call.request == Request::Shards => Ok(()),
-            None => RaftNode::validate(call),
+            None => kv::validate::validate(&call.request),
         }
     }
 
@@ -356,6 +355,11 @@ impl Node {
             &Request::SnapshotPart { id: snapshot, offset } => {
                 return self.backups.part(step.now, id, snapshot, offset).send(step);
             }
+            Request::Scan(scan) if scan.cursor.is_some() => {
+                return self.backups.scans.next(step.now, id, scan).send(step);
+            }
+            Request::Scan(_) if self.backups.scans.is_full() => return step.reply(Reply::Busy { id }),
+            Request::Scan(_) => route(&Request::Snapshot, self.settings.shards),
             Request::Shards => {
                 return step.reply(Reply::Done { id, output: Ok(Response::Shards(Box::new(self.describe()))) });
             }
@@ -409,9 +413,14 @@ impl Node {
             Item::Forward { to: Target::Shard(shard), id, call } => {
                 self.handle_forwarded(shard, Origin { node, id }, call, step);
             }
-            // Once all shards are pinned, a backup needs the current data of the locks.
-            Item::Answer { id, answer: Answer::Pinned { attempt, nodes } } if self.gateway.end_backup(id) => {
-                self.control.catch_up(id, Continuation::Download(attempt, nodes), step);
+            Item::Answer { id, answer: Answer::Pinned { attempt, nodes } }
+                if let Some(request) = self.gateway.end_pinning(id) =>
+            {
+                match &*request {
+                    Request::Scan(scan) => self.backups.scans.start(step.now, id, attempt, nodes, scan).send(step),
+                    // Once all shards are pinned, a backup needs the current data of the locks.
+                    _ => self.control.catch_up(id, Continuation::Download(attempt, nodes), step),
+                }
             }
             Item::Answer { id, answer } => self.gateway.handle_answer(node, id, answer, step),
             Item::Transaction { from, sender, to, hops, message } => {

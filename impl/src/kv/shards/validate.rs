@@ -7,7 +7,7 @@ use crate::kv::{Call, PutRequest, Request, RequestOp};
 /// Returns the reason why a call is not supported, and what to do instead.
 pub(super) fn unsupported(Call { session, request }: &Call) -> Option<&'static str> {
     let has_lease = |op: &RequestOp| matches!(op, RequestOp::Put(PutRequest { lease: 1.., .. }));
-    match &**request {
+    match request.unrestricted() {
         Request::Put(PutRequest { lease: 1.., .. })
         | Request::LeaseGrant { .. }
         | Request::LeaseGrantId { .. }
@@ -24,6 +24,10 @@ pub(super) fn unsupported(Call { session, request }: &Call) -> Option<&'static s
             Some("a cluster with shards cannot watch a range, since each shard has its own revision; watch single keys")
         }
         Request::Transact(_) => Some("a cluster with shards does not support `Transact`; use `Txn`"),
+        Request::RangeAt { .. } => Some("a cluster with shards has no common revision to read at; use `Range`"),
+        // The control group checks this one. Any other restricted request uses a lease.
+        Request::Lock(_) => None,
+        _ if matches!(**request, Request::Restricted(_)) => Some(NO_LEASES),
         Request::SetClientUrl { url: Some(_), .. } => {
             Some("a cluster with shards has no HTTP API; start the node without it")
         }

@@ -400,6 +400,12 @@ impl Locks {
         (self.by_name.len() as u64, self.sessions.len() as u64, self.attempts)
     }
 
+    /// Returns the lock that a ticket holds or awaits.
+    #[cfg(feature = "kv")]
+    pub(crate) fn lock_of(&self, ticket: Ticket) -> Option<&Name> {
+        self.attempt(ticket).map(|attempt| &attempt.name)
+    }
+
     pub(super) fn session(&self, number: u64) -> Option<SessionId> {
         self.sessions.get(&number).map(|session| SessionId { number, nonce: session.nonce })
     }

@@ -12,7 +12,8 @@ type Difference<'a> = (&'a str, &'a str, &'a str, &'a str, &'a str);
 /// Each of these is sent to stores with the keys `a` = 3, `b` = 2 and `c` = 1.
 #[rustfmt::skip]
 const DIFFERENCES: &[Difference] = &[
-    ("Reads at old revisions", "kv/range", r#"{"key":"YQ==","revision":2}"#, "200 ", "has been compacted"),
+    ("Old revisions in transactions", "kv/txn", r#"{"success":[{"request_range":{"key":"YQ==","revision":2}}]}"#,
+        "200 ", "has been compacted"),
     ("A transaction that can write cannot name a revision", "kv/txn",
         r#"{"success":[{"request_range":{"key":"YQ==","revision":4}}],"failure":[{"request_put":{"key":"YQ=="}}]}"#,
         "200 ", "has been compacted"),

@@ -129,8 +129,8 @@ async fn commands_work_or_say_why_not() {
     assert!(new.output().lines().next().unwrap().ends_with("\tPUT\ta\tnew"), "{}", new.output());
 
     fill(&cluster.client, 1_500).await;
-    assert_eq!(shell.kv("get key/ --prefix --count").await, format!("{PAGES}1500\n"));
-    assert_eq!(shell.kv("get key/ --prefix --limit 1200").await.replace(PAGES, "").lines().count(), 1_200);
+    assert_eq!(shell.kv("get key/ --prefix --count").await, "1500\n");
+    assert_eq!(shell.kv("get key/ --prefix --limit 1200").await.lines().count(), 1_200);
 }
 
 #[tokio::test]
@@ -199,4 +199,3 @@ async fn settings_that_do_not_fit_are_refused() {
 }
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const PAGES: &str = "warning: the keys were read in 2 pages, and may have changed in between\n";

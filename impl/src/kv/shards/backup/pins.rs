@@ -1,4 +1,4 @@
-//! The clones of shards that a node keeps while a backup is downloaded.
+//! The clones of shards that a node keeps while a backup is downloaded, or a range is scanned.
 
 use super::super::{AttemptId, ShardId};
 use crate::kv::Store;

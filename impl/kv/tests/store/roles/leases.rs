@@ -1,0 +1,117 @@
+//! The rights that depend on the state of the store: those to leases, and to the data of locks.
+
+use super::{assert_denied, client, cluster, roles};
+use crate::cluster::Cluster;
+use crate::tls::{Authority, tls};
+use proofmark_impl::kv::{
+    KeyRange, Op, Protocol, PutRequest, Rejection, Request, RequestOp, Response, Right, Roles, TxnRequest,
+};
+use proofmark_impl::locks::service as locks;
+use std::time::Duration;
+
+const HOUR: Duration = Duration::from_hours(1);
+
+with_each_protocol!(a_revocation_never_deletes_a_key_that_is_attached_meanwhile);
+async fn a_revocation_never_deletes_a_key_that_is_attached_meanwhile(protocol: Protocol) {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, protocol, 3, true);
+    let leader = cluster.nodes[&cluster.leader().await].address();
+    let (a, b) = (client(&authority, "a", leader), client(&authority, "b", leader));
+    for round in 0..40 {
+        let lease = b.lease_grant(HOUR).await.unwrap().id;
+        let key = format!("b/{round}");
+        // The put starts first in one half of the rounds, and the revocation in the other.
+        let (put, revoked) = if round % 2 == 0 {
+            tokio::join!(biased; b.put_with_lease(key.clone(), "", lease), a.lease_revoke(lease))
+        } else {
+            let (revoked, put) = tokio::join!(biased; a.lease_revoke(lease), b.put_with_lease(key.clone(), "", lease));
+            (put, revoked)
+        };
+        if put.is_ok() {
+            assert!(b.get(key).await.unwrap().is_some(), "round {round}: a has deleted a key of b");
+            assert_denied(revoked, "a may not revoke this lease");
+        } else {
+            assert_eq!((put, revoked), (Err(Rejection::LeaseNotFound(lease).into()), Ok(())));
+        }
+    }
+}
+
+#[tokio::test]
+async fn many_revocations_and_writes_at_once_all_get_their_answers() {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, Protocol::Raft, 3, true);
+    let a = client(&authority, "a", cluster.nodes[&cluster.leader().await].address());
+    let mut tasks = tokio::task::JoinSet::new();
+    for number in 0..100 {
+        let a = a.clone();
+        tasks.spawn(async move {
+            let lease = a.lease_grant(HOUR).await.unwrap().id;
+            a.put_with_lease(format!("a/leased/{number}"), "", lease).await.unwrap();
+            a.lease_revoke(lease).await.unwrap();
+            a.put(format!("a/plain/{number}"), "").await.unwrap();
+        });
+    }
+    tasks.join_all().await;
+    let kvs = a.range(KeyRange::prefix("a/").into()).await.unwrap().kvs;
+    assert!(kvs.len() == 100 && kvs.iter().all(|kv| kv.lease == 0 && kv.version == 1));
+}
+
+#[tokio::test]
+async fn a_role_neither_renews_nor_joins_a_lease_that_has_only_keys_of_others() {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, Protocol::Raft, 1, true);
+    let [a, b] = ["a", "b"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
+    let lease = b.lease_grant(HOUR).await.unwrap().id;
+    b.lease_keep_alive(lease).await.unwrap();
+    b.put_with_lease("b/1", "", lease).await.unwrap();
+
+    let before = cluster.client.status().await.unwrap().revision;
+    let put = PutRequest { key: "a/1".into(), value: "".into(), lease };
+    let txn = TxnRequest { success: vec![RequestOp::Put(put.clone())], ..TxnRequest::default() };
+    let requests = [
+        Request::LeaseKeepAlive(lease),
+        Request::Put(put.clone()),
+        Request::Txn(txn),
+        Request::Transact(Op::Txn(Op::Put(put.into()).into()).into()),
+    ];
+    for request in &requests {
+        assert_denied(a.call(request.clone()).await, &format!("a may not use lease {lease}"));
+    }
+    assert_eq!(cluster.client.revision().await, Ok(before));
+
+    // An operator can let both roles share the lease. Neither can then end it, and both can keep it alive.
+    cluster.client.put_with_lease("a/shared", "", lease).await.unwrap();
+    for request in requests {
+        a.call(request).await.unwrap();
+    }
+    b.lease_keep_alive(lease).await.unwrap();
+    assert_denied(a.lease_revoke(lease).await, "may not revoke");
+    assert_denied(b.lease_revoke(lease).await, "may not revoke");
+}
+
+#[tokio::test]
+async fn a_holder_that_has_lost_its_right_can_release_its_lock_but_not_write_its_data() {
+    for shards in [None, Some(2)] {
+        let authority = Authority::new();
+        let cluster = Cluster::start(Protocol::Raft, 1, |node| {
+            node.network.tls = Some(tls(&authority.issue("node-1")));
+            node.roles = Some(roles());
+            node.shards = shards;
+        });
+        let a = client(&authority, "a", cluster.nodes[&1].address());
+        let call = async |request| a.call(Request::Lock(request)).await;
+        let opened = call(locks::Request::Open { nonce: 1, lease_ms: 3_600_000 }).await.unwrap();
+        let Response::Lock(locks::Response::Opened(session)) = opened else { panic!("{opened:?}") };
+        let ticket = locks::Ticket { session, handle: 0, attempt: 1 };
+        let acquire =
+            locks::Acquire { name: "a/lock".into(), mode: locks::Mode::Exclusive, waits: false, lock_delay_ms: 0 };
+        call(locks::Request::Acquire(ticket, acquire)).await.unwrap();
+        let write = |number| locks::Request::Write { ticket, number, data: "data".into() };
+        assert_eq!(call(write(1)).await, Ok(Response::Lock(locks::Response::Done)));
+
+        let others = Roles::new([("a".to_owned(), Right::Write("other/".into()))]);
+        cluster.nodes[&1].options.roles.as_ref().unwrap().replace(&others);
+        assert_denied(call(write(2)).await, "a may not write the data of this lock");
+        assert_eq!(call(locks::Request::Release(ticket)).await, Ok(Response::Lock(locks::Response::Over)));
+    }
+}
