@@ -257,7 +257,7 @@ impl Parent {
     }
 
     async fn reported(&self) {
-        std::future::pending().await
+        std::future::pending::<()>().await;
     }
 }
 
