@@ -65,6 +65,8 @@ impl Settings {
         let directory = self.directory.clone().unwrap_or_else(|| format!("node-{}", self.id).into());
         let mut options = ServeOptions::new(self.id, self.addresses.clone(), directory);
         options.listen = Some(self.listen.to_string());
+        // Under `proofmark faults`, the address is that of a private network namespace.
+        options.network.insecure = self.directory.is_some();
         options.start = self.join.map_or(Start::New, Start::Join);
         options.protocol = Some(self.protocol.parse().map_err(io::Error::other)?);
         // Shorter times and smaller sizes would fail on a busy machine.
