@@ -80,7 +80,8 @@ impl Schema {
             return Err(format!("the state machine runs in {here} here, but in {there} there; use the same"));
         }
         for (number, (here, there)) in (1..).zip(self.versions.iter().zip(&other.versions)) {
-            let explain = |part, change| format!("in the {part} of version {number}, {change}; {REMEDY}");
+            let remedy = if self.host == Host::ShardedNode { UNDO } else { MIGRATE };
+            let explain = |part, change| format!("in the {part} of version {number}, {change}; {remedy}");
             here.state.compare(&there.state).map_err(|change| explain("state", change))?;
             let further = here.command.compare(&there.command).map_err(|change| explain("commands", change))?;
             // The commands of a version decide at which entry the next one begins.
@@ -93,7 +94,7 @@ impl Schema {
         }
         // These store outputs, and send them to peers.
         if self.sessions.is_some() || self.host == Host::ShardedNode {
-            self.output.compare(&other.output).map_err(|change| format!("in the outputs, {change}; {REMEDY}"))?;
+            self.output.compare(&other.output).map_err(|change| format!("in the outputs, {change}; {UNDO}"))?;
         }
         Ok(())
     }
@@ -164,5 +165,6 @@ impl VersionList for Schema {
     }
 }
 
-const REMEDY: &str = "undo the change, and make it in a new version with `replicated::Upgrade`, or keep an old name \
-                      with `#[serde(rename)]`";
+const MIGRATE: &str = "undo the change, and make it in a new version with `replicated::Upgrade`, or keep an old name \
+                       with `#[serde(rename)]`";
+const UNDO: &str = "undo the change, or keep an old name with `#[serde(rename)]`, since no migration exists for it";
