@@ -148,7 +148,7 @@ impl Wal {
     }
 
     /// Records how far the log is synced, so that a restore of earlier files into this directory is noticed even after
-    /// a crash. Costs one rename and no sync, or nothing if no frame has been synced since. Call it about once a second.
+    /// a crash. Costs one rename and no sync, or nothing if no frame has been synced since. Call it every second.
     ///
     /// The log does this by itself when it is opened and dropped, and for each snapshot and each new segment.
     ///
