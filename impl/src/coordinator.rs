@@ -170,6 +170,10 @@ pub struct Options {
     /// a restart ends a range. Older outcomes become unknown, except for unfinished commits. While a resource cannot be
     /// listed, 64 times as many are kept.
     pub history: usize,
+    /// Whether the log counts as the original on a file system that [cannot show copies](wal::Wal::notices_copies).
+    /// By default it does not, so the undecided branches of a crash stay in doubt there. With this, they are aborted,
+    /// and a restored backup can undo half of a transaction.
+    pub assumes_original: bool,
     /// Settings of the log, which is compacted after about one segment of records. By default, a segment has 1 MiB.
     pub wal: wal::Options,
     /// Planted bug, if any.
@@ -194,6 +198,7 @@ impl Default for Options {
             timeout: Duration::from_secs(10),
             retry_interval: Duration::from_secs(1),
             history: 1 << 14,
+            assumes_original: false,
             wal: wal::Options { segment_bytes: 1 << 20, ..wal::Options::default() },
             planted: Planted::none(),
         }

@@ -134,6 +134,15 @@ impl Wal {
         }
     }
 
+    /// Returns whether the file system identifies the directory. If not, a whole copy of it looks like the original.
+    ///
+    /// # Errors
+    ///
+    /// If the directory cannot be examined, which poisons the log.
+    pub fn notices_copies(&self) -> Result<bool, Error> {
+        Ok(self.directory.identify(None)?.is_some_and(|identity| identity != FileId::default()))
+    }
+
     /// Makes a copy the original, durably. A later copy of it is noticed again. Does nothing if the log is no copy.
     ///
     /// # Errors

@@ -85,6 +85,7 @@ impl DecisionLog {
             contents.add(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;
         }
         let Contents { catalog, records, is_closed, is_version_1 } = contents;
+        let is_new = catalog.is_none();
         let random = || options.wal.file_system.random();
         let mut catalog = catalog.unwrap_or_else(|| Catalog::new(random()));
 
@@ -92,7 +93,7 @@ impl DecisionLog {
         let nodes = nodes.ok_or_else(|| OpenError::Invalid { problem: TOO_MANY_RESOURCES.to_owned() })?;
 
         let (mut core, mut effects) = ResourceCoordinator::recover(&core_config(&nodes, options), &records);
-        let mut stale_copy = wal.copy_evidence().filter(|_| !is_closed);
+        let mut stale_copy = if is_closed || is_new { None } else { suspect_copy(&wal, options)? };
         mutate!(options, TrustsCopy => stale_copy = None);
         if stale_copy.is_some() || is_version_1 {
             effects = effects.then(core.doubt_earlier_runs());
@@ -123,7 +124,7 @@ impl DecisionLog {
             tracing::warn!(
                 directory = %directory.display(),
                 %evidence,
-                "the log is a copy and may lack commits, so no branch of an earlier run is presumed aborted; call \
+                "the log may be a copy that lacks commits, so no branch of an earlier run is presumed aborted; call \
                  `resolve` to learn which stay in doubt"
             );
         }
@@ -219,6 +220,15 @@ fn core_config(resources: &[NodeId], options: &Options) -> Config {
 fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool) -> Vec<u8> {
     let header = [MAGIC, &[VERSION]].concat();
     postcard::to_extend(&Entry { catalog, records, is_last }, header).expect("an entry can be encoded")
+}
+
+/// Returns the reason why the files may be a copy, if there is one.
+fn suspect_copy(wal: &wal::Wal, options: &Options) -> Result<Option<String>, wal::Error> {
+    if let Some(evidence) = wal.copy_evidence() {
+        return Ok(Some(evidence.to_string()));
+    }
+    let is_original = options.assumes_original || wal.notices_copies()?;
+    Ok((!is_original).then(|| "this file system cannot show copies; see `Options::assumes_original`".to_owned()))
 }
 
 /// Ignores a full disk, after which the log is still usable.

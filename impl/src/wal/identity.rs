@@ -45,7 +45,17 @@ pub(super) fn identify(path: &Path) -> io::Result<FileId> {
     })
 }
 
-#[cfg(not(target_os = "linux"))]
+/// APFS keeps its inode numbers, and does not reuse them. Tools copy the birth time.
+#[cfg(target_os = "macos")]
+pub(super) fn identify(path: &Path) -> io::Result<FileId> {
+    use std::os::unix::fs::MetadataExt;
+
+    let inode = path.metadata()?.ino();
+    let kind = rustix::fs::statfs(path)?.f_fstypename.map(i8::cast_unsigned);
+    Ok(if kind.starts_with(b"apfs\0") { FileId { inode, birth_nanos: 0 } } else { FileId::default() })
+}
+
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
 pub(super) fn identify(path: &Path) -> io::Result<FileId> {
     path.metadata().map(|_| FileId::default())
 }

@@ -112,6 +112,20 @@ fn a_fence_belongs_to_the_first_lock_and_cluster_and_to_their_restores() {
     enter("b", 4, 1).unwrap();
 }
 
+#[cfg(unix)]
+#[test]
+fn every_user_of_a_fence_can_read_its_owner() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fence");
+    fs::write(&path, FROZEN).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
+
+    drop(Fence::new(&path).for_lock("report", 1).enter(7).unwrap());
+    assert_eq!(path.with_extension("owner").metadata().unwrap().permissions().mode() & 0o777, 0o660);
+}
+
 #[test]
 fn concurrent_holders_are_inside_one_at_a_time_and_in_order() {
     let directory = tempfile::tempdir().unwrap();

@@ -30,7 +30,7 @@ impl Owner {
         let path = path_of(fence)?;
         // A file of the user that happens to have this name is not replaced.
         let result = match (owner, Self::read(fence)?) {
-            (Some(owner), _) => owner.write(&path),
+            (Some(owner), _) => owner.write(&path, fence),
             (None, Some(_)) => fs::remove_file(&path),
             (None, None) => Ok(()),
         };
@@ -42,9 +42,11 @@ impl Owner {
         self.lock == recorded.lock && (self.cluster == recorded.cluster || is_later_restore)
     }
 
-    fn write(&self, path: &Path) -> io::Result<()> {
+    /// The file gets the permissions of the fence, so that each user of the fence can read it.
+    fn write(&self, path: &Path, fence: &Path) -> io::Result<()> {
         let temporary = path.with_extension("owner-tmp");
         let mut file = File::create(&temporary)?;
+        file.set_permissions(fence.metadata()?.permissions())?;
         file.write_all(format!("{MAGIC}{:08x} {}\n", self.cluster, self.lock).as_bytes())?;
         file.sync_all()?;
         fs::rename(temporary, path)

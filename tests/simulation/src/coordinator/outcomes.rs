@@ -153,6 +153,20 @@ async fn a_copy_of_a_closed_log_knows_all_outcomes() {
     assert_eq!(west.counts(), (0, 1));
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_log_whose_file_system_cannot_show_copies_is_trusted_only_on_request() {
+    for assumes_original in [false, true] {
+        let [east, west]: [Database; 2] = Default::default();
+        let backup = commit_before_and_after(|disk| SimulatedDisk::from_files(1, disk.files()), &east, &west).await;
+        let mut options = options(&backup);
+        options.assumes_original = assumes_original;
+        let bank = Bank::with_options(options, [("east", &east), ("west", &west)]).await.unwrap();
+
+        assert_eq!(bank.coordinator.resolve().await.is_ok(), assumes_original);
+        assert_eq!(west.counts(), (usize::from(!assumes_original), 1));
+    }
+}
+
 /// An image of the disk does not show that it is a copy. The evidence is at a resource that answers last.
 #[tokio::test(start_paused = true)]
 async fn a_branch_of_a_later_run_shows_that_the_log_is_older() {
