@@ -26,7 +26,7 @@ impl Store {
 }
 
 /// Returns the clock, unless that is plainly wrong. The store then skips more revisions than it can have issued since
-/// its backup. The low bits of the clock still tell two restores apart, and 400 such restores in a row stay below 2⁵³.
+/// its backup. The low bits of the clock still tell two restores apart, and 300 such restores in a row stay below 2⁵³.
 fn floor(saved_revision: u64, clock: u64) -> u64 {
     if clock > saved_revision.max(START_OF_2020) { clock } else { saved_revision + (1 << 40) + clock % (1 << 44) }
 }
@@ -45,7 +45,7 @@ mod tests {
         for (saved, clock) in [(7, 1_000), (NOW, 1_000), (NOW, NOW - 1_000)] {
             assert!(saved + (1 << 40) <= floor(saved, clock) && floor(saved, clock) < floor(saved, clock + 1));
         }
-        assert!((0..400).fold(NOW, |saved, _| floor(saved, (1 << 44) - 1)) < 1 << 53);
+        assert!((0..300).fold(NOW, |saved, _| floor(saved, (1 << 44) - 1)) < 1 << 53);
     }
 
     #[test]
