@@ -34,7 +34,7 @@ fn frames_of_several_pages_survive_failed_syncs() {
 fn crashes_kill_their_mutants() {
     for (bug, evidence) in [
         (Bug::NoSync, ["after a crash", "A sync of /wal/0"]),
-        (Bug::NoDirectorySync, ["the rename of", "A sync of /wal after"]),
+        (Bug::NoDirectorySync, ["the creation of", "A sync of /wal after"]),
         (Bug::ChecksumIgnored, ["after a crash", "a frame is damaged"]),
         (Bug::TornTailKept, ["after a crash", "a synced log has a torn tail"]),
         (Bug::DeletesBeforeSnapshot, ["Missing", "remove /wal/0"]),
