@@ -104,7 +104,8 @@ impl Client {
     /// Reads a range with a single transaction, which needs no history. It can count any number of keys.
     async fn read_at_once(&self, request: &RangeRequest) -> Result<RangeResponse> {
         let count_only = request.count_only && request.limit == 0;
-        let read = RangeOp { limit: request.limit, count_only, ..request.range.clone().into() };
+        let read =
+            RangeOp { limit: request.limit, count_only, keys_only: request.count_only, ..request.range.clone().into() };
         let transaction = Transaction { serializable: request.serializable, ..Op::Range(read).into() };
         let mut result = match self.transact(transaction).await {
             Err(ClientError::Rejected(Rejection::AnswerTooLarge)) if !request.count_only => {
