@@ -63,10 +63,11 @@ async fn one_statement_covers_all_nodes_of_a_trial() {
 /// Never change the sample to make this test pass.
 #[tokio::test]
 async fn a_stored_directory_keeps_its_origin_and_its_witness() {
-    let shell = Shell::new(&[]);
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
     let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/store/marked/outdated-node.tgz");
     run_script(&shell, &format!("mkdir proofmark-data; tar -xzf '{sample}' -C proofmark-data"));
-    let serve = format!("serve --id 2 --peers 2={}", address());
+    let serve = format!("serve --id 2 --peers 2={at}");
     assert_has(&shell.run(&serve, 2).await, "the log was written in another directory");
     shell.run(&format!("{serve} --copy-is-current"), 0).await;
     assert_has(&shell.run(&serve, 2).await, "node 1 knows a later state of node 2");
