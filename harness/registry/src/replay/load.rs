@@ -63,7 +63,7 @@ fn parse(registry: &Registry, text: &str) -> Result<(Saved, Case), Wrong> {
         .map_err(|error| Wrong::from_input_error(&error, spans.constants))?;
 
     let claims = case.subject.claims();
-    saved.property = current_property(registry, &saved).to_owned();
+    saved.property = String::from(current_property(registry, &saved));
     if saved.kind == driver::KIND {
         // Its property is a rule for runs, which the model does not state.
     } else if saved.property.is_empty() {
