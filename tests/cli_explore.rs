@@ -95,9 +95,9 @@ fn the_browser_gets_the_token_through_a_private_file() {
     // This stands in for the browser, and leaves its argument as the target of a link.
     let directory = tempfile::tempdir().unwrap();
     std::os::unix::fs::symlink("/bin/ln", directory.path().join("ln")).unwrap();
-    let opener = directory.path().join("xdg-open");
-    fs::write(&opener, "#!/bin/sh\nln -s \"$1\" opened\n").unwrap();
-    fs::set_permissions(&opener, fs::Permissions::from_mode(0o755)).unwrap();
+    let browser = directory.path().join("xdg-open");
+    fs::write(&browser, "#!/bin/sh\nln -s \"$1\" opened\n").unwrap();
+    fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
 
     let mut program = proofmark(directory.path());
     program.env("PATH", directory.path());
