@@ -149,7 +149,8 @@ fn check_directory(node: NodeId, of_node: &DirectoryIds, witness: NodeId, of_wit
     }
     Err(invalid(format!(
         "node {witness} knows node {node} with another data directory, so node {node} has lost its votes; start it with \
-         its own directory, or remove the member and add one with a new ID"
+         its own directory, or remove the member and add one with a new ID; if instead node {witness} runs on a \
+         directory of an earlier cluster, correct that, and restart node {node}"
     )))
 }
 

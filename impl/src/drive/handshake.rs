@@ -137,7 +137,11 @@ impl Hello {
                 "node {node} runs {protocol}, but node {from} runs {}; all members need the same protocol",
                 self.protocol
             )),
-            (Some(other), _) if other != cluster => {
+            (Some(other), Some(_)) if other != cluster => Err(format!(
+                "node {node} belongs to cluster {cluster}, not to cluster {other}; check the nodes' addresses and \
+                 directories, and that all founders were prepared with the same members, snapshot and flags"
+            )),
+            (Some(other), None) if other != cluster => {
                 Err(format!("node {node} belongs to cluster {cluster}, not to cluster {other}"))
             }
             (None, Some(_)) => Err("a node must name its cluster".to_owned()),

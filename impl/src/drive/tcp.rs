@@ -300,7 +300,11 @@ impl Shared {
         if self.incarnation.get().zip(incarnation).is_none_or(|(own, other)| *own == other) {
             return Ok(());
         }
-        Err(format!("nodes {} and {peer} belong to two clusters with the same settings; stop the old one", self.node))
+        Err(format!(
+            "nodes {} and {peer} belong to two clusters with the same settings; find out which one has your data, and \
+             stop the other; a node that was prepared again by mistake needs its earlier directory",
+            self.node
+        ))
     }
 }
 
