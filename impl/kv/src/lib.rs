@@ -27,6 +27,7 @@ mod txn;
 use clap::{CommandFactory, Parser};
 use proofmark_impl::drive::{self, Refusal};
 use proofmark_impl::kv::{ClientError, ServeError};
+use proofmark_impl::wal::CopyEvidence;
 use serve::config::Settings;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -194,6 +195,14 @@ impl From<ServeError> for Failure {
                  If it has lost its data, remove the member, and add one with a new ID.",
                 directory.display()
             )),
+            ServeError::Storage(drive::Error::Copied { directory, evidence: CopyEvidence::OlderContents }) => {
+                usage(format!(
+                    "{} is outdated: its log lacks data that it had earlier\n  \
+                 Remove the member, and add one with a new ID. If no majority is left, use \
+                 `kv snapshot save FILE --from DIR`, and restore that file.",
+                    directory.display()
+                ))
+            }
             ServeError::Storage(drive::Error::Copied { directory, evidence }) => usage(format!(
                 "{} is a copy ({evidence}), and an old copy can undo acknowledged writes\n  \
                  If the node had stopped before it was copied and has not run since, state that once: run the same \

@@ -209,7 +209,9 @@ impl Serve {
         let directory = self.node_dir(id);
         let was_copy = Storage::accept_copy(&directory, wal::Options::default()).map_err(kv::ServeError::from)?;
         let result = if was_copy {
-            format!("is now the directory of node {id}; never start another copy of it, and")
+            format!(
+                "is now the directory of node {id}; delete the original, which could still start and undo writes, and"
+            )
         } else {
             "is no copy;".to_owned()
         };

@@ -129,13 +129,16 @@ impl Storage {
     /// copy can undo acknowledged writes.
     ///
     /// # Errors
-    /// Those of [`Self::open`] other than [`Error::Copied`], and if the disk fails or is full.
+    /// Those of [`Self::open`], but [`Error::Copied`] only if the files prove that they are not current. It also fails
+    /// if the disk fails or is full.
     pub fn accept_copy(directory: &Path, options: wal::Options) -> Result<bool, Error> {
-        Self::check_used(directory, &options)?;
+        match Self::open(directory, options.clone()) {
+            Err(Error::Copied { evidence, .. }) if evidence != wal::CopyEvidence::OlderContents => {}
+            opened => return opened.map(|_| false),
+        }
         let (mut wal, ..) = Wal::open_with(directory, options, IfCopied::Open, &mut |_| {})?;
-        let is_copy = wal.copy_evidence().is_some();
         wal.accept_copy()?;
-        Ok(is_copy)
+        Ok(true)
     }
 
     /// Fails unless a directory has a checkpoint. It does not open the log, which would create one.

@@ -5,6 +5,7 @@ mod load;
 pub(super) mod sharded;
 
 use super::history::History;
+use super::store::floor::START_OF_2020;
 use super::{MAX_STORED_COUNTER, Outcome, Rejection, Response, SnapshotResponse, Store, leases};
 use crate::locks::service::Locks;
 use crate::replicated::{Bytes, discard};
@@ -175,6 +176,9 @@ impl Backup {
     /// Makes a restored cluster skip at least this many revisions. It skips to its first leader's clock in any case, so
     /// this matters only if that clock is behind. All founders must give the same number.
     ///
+    /// It does nothing if the snapshot's revisions already follow a clock. They would overtake that, and the next
+    /// restore would then issue lower ones.
+    ///
     /// # Errors
     /// If the revision would exceed 2⁶¹.
     pub fn bump_revision(&mut self, revisions: u64) -> Result<(), String> {
@@ -182,6 +186,9 @@ impl Backup {
         let room = (MAX_STORED_COUNTER / 2).saturating_sub(self.revision());
         if revisions > room {
             return Err(format!("a restore of this snapshot can skip at most {room} revisions"));
+        }
+        if self.revision() > START_OF_2020 {
+            return Ok(());
         }
         self.skipped_revisions += revisions;
         self.store.changes += revisions;

@@ -1,6 +1,6 @@
 //! The state machine of the store.
 
-mod floor;
+pub(super) mod floor;
 mod invariants;
 #[cfg(test)]
 mod tests;

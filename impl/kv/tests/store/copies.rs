@@ -47,6 +47,25 @@ async fn a_copy_starts_only_after_a_statement_that_holds_once() {
 }
 
 #[tokio::test]
+async fn no_statement_starts_a_log_that_has_lost_data() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data");
+    for after_stop in ["cp -a data backup", "cp backup/node-1/[0-9]*.wal data/node-1"] {
+        let mut node = shell.start(&serve);
+        shell.kv("put colour green").await;
+        node.stop(Signal::TERM).await;
+        run_script(&shell, after_stop);
+    }
+
+    let before = changes(&shell.directory.path().join("data"));
+    for command in [serve.clone(), format!("{serve} --copy-is-current")] {
+        assert_has(&shell.run(&command, 2).await, "its log lacks data that it had earlier");
+    }
+    assert_eq!(changes(&shell.directory.path().join("data")), before);
+}
+
+#[tokio::test]
 async fn one_statement_covers_all_nodes_of_a_trial() {
     let shell = Shell::new(&[]);
     let serve = format!("serve --cluster 2 --port {} --election-timeout 400ms", ports());

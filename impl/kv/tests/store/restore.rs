@@ -164,6 +164,21 @@ async fn a_restore_repeats_no_lease_and_skips_at_least_the_revisions_that_are_as
 }
 
 #[tokio::test]
+async fn a_bump_does_not_push_revisions_ahead_of_the_next_restore() {
+    let old = Cluster::start(Protocol::Raft, 1, |_| {});
+    let restored = restore(&save(&old).await, (Protocol::Raft, None), 1);
+    let mut revisions = vec![restored.client.put("key", "").await.unwrap()];
+
+    let plain = save(&restored).await;
+    let mut bumped = plain.clone();
+    bumped.bump_revision(1_000_000_000).unwrap();
+    for backup in [bumped, plain] {
+        revisions.push(restore(&backup, (Protocol::Raft, None), 1).client.put("key", "").await.unwrap());
+    }
+    assert!(revisions.is_sorted_by(|earlier, later| earlier < later), "{revisions:?}");
+}
+
+#[tokio::test]
 async fn founders_that_would_begin_in_different_states_form_different_clusters() {
     let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
     let at = address();

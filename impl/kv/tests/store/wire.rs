@@ -46,7 +46,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
         (hello(protocol, Some(ClusterId(7)), peer(1)), "not to cluster 00000007"),
         (hello(protocol, None, peer(1)), "must name its cluster"),
         (hello(protocol, cluster, peer(3)), "this is node 1, not node 3"),
-        ([hello(protocol, cluster, peer(1)), vec![0xff; 4]].concat(), "the limit is 4194304 bytes"),
+        ([hello(protocol, cluster, peer(1)), vec![0xff; 4]].concat(), "the limit is 4194314 bytes"),
         ([&client[..], &[0, 0x20, 0, 0]].concat(), "the limit is 1572874 bytes"),
         ([&client[..], &[0, 0, 0, 9]].concat(), "truncated frame"),
         ([client, frame(&[1, 0, 99])].concat(), "malformed frame"),

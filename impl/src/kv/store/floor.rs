@@ -31,7 +31,8 @@ fn floor(saved_revision: u64, clock: u64) -> u64 {
     if clock > saved_revision.max(START_OF_2020) { clock } else { saved_revision + (1 << 40) + clock % (1 << 44) }
 }
 
-const START_OF_2020: u64 = 1_577_836_800_000_000;
+/// A greater revision comes from a clock.
+pub(in crate::kv) const START_OF_2020: u64 = 1_577_836_800_000_000;
 
 #[cfg(test)]
 mod tests {
