@@ -1,8 +1,8 @@
 //! The workload of two-phase commit: one coordinator, whose resources and log answer at once.
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
-use proofmark_protocols::two_phase::resources::{Config, Message, Record, Request, ResourceCoordinator};
 use proofmark_protocols::two_phase::Decision;
+use proofmark_protocols::two_phase::resources::{Config, Message, Record, Request, ResourceCoordinator};
 use std::hint::black_box;
 use std::io;
 use std::time::{Duration, Instant};
