@@ -105,7 +105,11 @@ impl Wal {
         Self::open_and_collect(directory, options, IfCopied::Open)
     }
 
-    fn open_and_collect(directory: &Path, options: Options, if_copied: IfCopied) -> Result<(Self, Recovered), Error> {
+    pub(crate) fn open_and_collect(
+        directory: &Path,
+        options: Options,
+        if_copied: IfCopied,
+    ) -> Result<(Self, Recovered), Error> {
         let mut frames = Vec::new();
         let (wal, recovered, _) =
             Self::open_with(directory, options, if_copied, &mut |frame| frames.push(frame.to_vec()))?;

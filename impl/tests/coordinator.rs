@@ -46,6 +46,21 @@ async fn a_restored_backup_leaves_a_later_commit_in_doubt_which_the_original_fin
 }
 
 #[tokio::test]
+async fn a_backup_without_the_file_that_shows_copies_is_doubted_too() {
+    let [original, backup] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [east, west]: [Server; 2] = Default::default();
+    let bank = Bank::open(original.path(), &east, &west).await;
+    copy_log(original.path(), backup.path());
+    fs::remove_file(backup.path().join("origin.wal")).unwrap();
+    bank.transfer_without_west(70).await;
+    bank.close().await;
+
+    let resolved = Bank::open(backup.path(), &east, &west).await.coordinator.resolve().await;
+    assert!(matches!(resolved, Err(Error::InDoubt { .. })), "{resolved:?}");
+    assert_eq!(west.prepared().await.unwrap().len(), 1);
+}
+
+#[tokio::test]
 async fn a_damaged_log_is_refused_with_advice_for_a_coordinator() {
     let directory = tempfile::tempdir().unwrap();
     let open = async || Coordinator::open(directory.path(), &Resources::new(), Options::default()).await;

@@ -79,7 +79,8 @@ struct Contents {
 impl DecisionLog {
     /// Opens or creates a log, and starts the core from it.
     pub(super) fn start(directory: &Path, resources: &[Arc<str>], options: &Options) -> Result<Started, OpenError> {
-        let (wal, recovered) = wal::Wal::open_even_if_copied(directory, options.wal.clone())?;
+        let (wal, recovered) =
+            wal::Wal::open_and_collect(directory, options.wal.clone(), wal::IfCopied::OpenAndSuspectUnmarked)?;
         let mut contents = Contents::default();
         for bytes in recovered.snapshot.iter().chain(&recovered.frames) {
             contents.add(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;

@@ -84,6 +84,12 @@ pub(super) fn examine(
     Ok(evidence)
 }
 
+/// Returns whether a log has no `origin.wal`, although its file system can have one.
+#[cfg(feature = "coordinator")]
+pub(super) fn is_missing(directory: &Directory, names: &[Name]) -> Result<bool, Error> {
+    Ok(!names.contains(&Name::Origin) && directory.identify(None)?.is_some())
+}
+
 /// Renames the mark of a repaired log that is no copy, or gives the log one if there is space.
 pub(super) fn resume(directory: &Directory, start: Progress) -> Result<(), Error> {
     if directory.identify(None)?.is_none() {

@@ -29,6 +29,9 @@ pub(super) struct Repaired {
 pub(crate) enum IfCopied {
     Refuse,
     Open,
+    /// Opens a copy, and also takes a log without `origin.wal` for one, since a backup may have left that file out.
+    #[cfg(feature = "coordinator")]
+    OpenAndSuspectUnmarked,
 }
 
 /// Recovers the log, and passes the payload of each frame to `take`.
@@ -57,6 +60,13 @@ pub(super) fn recover(
     let torn_bytes = tail.verify_torn_tail()? as u64;
     let spare = tail.verify_spare(last.unwrap_or(start.segment))?;
     let evidence = mark::examine(directory, &names, start.progress(), tail.at.progress())?;
+    #[cfg(feature = "coordinator")]
+    let evidence = match if_copied {
+        IfCopied::OpenAndSuspectUnmarked if mark::is_missing(directory, &names)? => {
+            Some(mark::CopyEvidence::MissingMark)
+        }
+        _ => evidence,
+    };
     if let Some(evidence) = evidence.filter(|_| if_copied == IfCopied::Refuse) {
         return Err(directory.copied(evidence));
     }
