@@ -101,7 +101,7 @@ mod disks {
 
     #[test]
     fn a_crash_shows_that_the_log_is_not_synced() {
-        let Some(report) = faults("crash", 10, "mutant=no-fdatasync") else { return };
+        let Some(report) = faults("crash", 10, "mutant=no-fdatasync --set guards=off") else { return };
         assert_eq!(report["rule"], "lost-element", "{report}");
         assert!(report["faults"][0]["losses"].to_string().contains("n1 lost the bytes "), "{report}");
     }
