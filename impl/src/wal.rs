@@ -169,8 +169,6 @@ impl Wal {
     ///
     /// An error poisons the log. Lack of space is none: the mark then stays where it is.
     pub fn advance_mark(&mut self) -> Result<(), Error> {
-        // The mark would reveal this bug by a refusal, before a checker could find the lost writes.
-        mutate!(self.directory, NoSync => return Ok(()));
         mark::advance(&self.directory, None)
     }
 
