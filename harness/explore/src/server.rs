@@ -1,6 +1,6 @@
 //! The HTTP server for an [`ExplorerState`] and the page.
 //!
-//! It listens on loopback by default, and its API always requires a token. Pages of other sites cannot use it:
+//! The server listens on loopback by default, and its API always requires a token. Pages of other sites cannot use it:
 //! `Host` must be an address that it listens on, which prevents DNS rebinding, and `Origin`, if present, must be its
 //! own. No request names a file.
 

@@ -22,7 +22,7 @@ pub(crate) struct Handshake<'a> {
     met: Vec<Option<(TcpStream, u16)>>,
 }
 
-/// What a process says about itself.
+/// A process's rank and port, and the number of processes in its list.
 #[derive(Clone, Copy)]
 struct Place {
     size: usize,

@@ -9,7 +9,7 @@ use std::net::{TcpListener, ToSocketAddrs};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hosts(Vec<String>);
 
-/// Who may join a search.
+/// The rule by which a search admits processes.
 pub enum Admission {
     /// Every process of this machine. The search refuses to listen beyond loopback.
     Loopback,

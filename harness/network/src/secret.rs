@@ -16,13 +16,14 @@ impl Secret {
     /// If it is so short that it could be guessed.
     pub fn parse(text: &str) -> Result<Self, String> {
         let secret = text.trim();
-        match secret.chars().count() {
-            length @ ..MIN_CHARACTERS => Err(format!(
+        let length = secret.chars().count();
+        if length < MIN_CHARACTERS {
+            return Err(format!(
                 "the secret has {length} characters, but needs at least {MIN_CHARACTERS}; create one with \
                  `openssl rand -hex 16`"
-            )),
-            _ => Ok(Self(secret.to_owned())),
+            ));
         }
+        Ok(Self(secret.to_owned()))
     }
 
     /// Returns the secret of a search without authentication, which everybody knows.

@@ -36,8 +36,8 @@ use tokio_postgres::{Config, NoTls, Socket};
 
 /// One database of a Postgres server, whose `max_prepared_transactions` must be above zero.
 ///
-/// It connects when it is first used, and again after a failure. It keeps settings in its sessions, so a proxy must not
-/// share those with other clients.
+/// The resource connects when it is first used, and again after a failure. It keeps settings in its sessions, so a
+/// proxy must not share those with other clients.
 pub struct Postgres {
     connector: Arc<Connector>,
     /// The connections for work.
@@ -84,7 +84,7 @@ impl Postgres {
 
     /// Opens a transaction, in which you can read and write before you give it to the coordinator.
     ///
-    /// It has the session's `default_transaction_isolation`, and takes its first snapshot now.
+    /// The transaction has the session's `default_transaction_isolation`, and takes its first snapshot now.
     ///
     /// # Errors
     ///

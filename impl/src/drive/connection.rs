@@ -40,7 +40,7 @@ impl<C: Part, O: Part> Connection<C, O> {
     /// Like [`open`](Self::open), but may use the room that a node reserves for operators and for other members.
     ///
     /// # Errors
-    /// Those of [`open`](Self::open).
+    /// Fails in the same cases as [`open`](Self::open).
     pub async fn open_as_operator(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
         Self::open_checked(Hello::of_client(cluster, true), address, tls).await
     }

@@ -1,6 +1,6 @@
 //! The *keeper*, a process of this program that is the parent of the command on Linux.
 //!
-//! It is a subreaper (`PR_SET_CHILD_SUBREAPER`), so orphans of the command become its children, and its descendants are
+//! The keeper is a subreaper (`PR_SET_CHILD_SUBREAPER`), so it adopts the command's orphans, and its descendants are
 //! exactly the processes that the command has started. It lets them run only until the latest deadline from `lock`. So
 //! they are paused in time even if `lock` is stopped or blocked. It kills them when the command ends, when `lock`
 //! closes its pipe or dies, and when the grace period is over.
