@@ -19,6 +19,7 @@ fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
 
     for _ in 0..if is_deep() { 50 } else { 1 } {
         until_hit("a transfer that one server had committed and the other had not", || bank.kill_coordinator());
+        bank.assert_empty_directory_is_refused();
         let mut program = bank.start_transfers();
         for server in &bank.servers {
             until_hit("a prepared transaction", || crash_server(server, &program));
@@ -39,10 +40,14 @@ struct Bank {
 impl Bank {
     /// Starts the program with the servers in a random order.
     fn start(&self, transfers: u32) -> Process {
+        self.start_in("decisions", transfers)
+    }
+
+    fn start_in(&self, directory: &str, transfers: u32) -> Process {
         let mut urls = self.servers.each_ref().map(Postgres::url);
         fastrand::shuffle(&mut urls);
         let mut command = Command::new(env!("CARGO_BIN_EXE_bank"));
-        Process::start(command.arg("decisions").args(urls).arg(transfers.to_string()), self.directory.path())
+        Process::start(command.arg(directory).args(urls).arg(transfers.to_string()), self.directory.path())
     }
 
     fn start_transfers(&self) -> Process {
@@ -65,6 +70,14 @@ impl Bank {
         self.kill(&mut program);
         let [east, west] = self.servers.each_ref().map(transfers);
         east != west
+    }
+
+    /// A commit that was under way at the kill may have finished since, so that nothing is left to refuse.
+    fn assert_empty_directory_is_refused(&self) {
+        let mut mistyped = self.start_in("mistyped", 0);
+        let has_succeeded = mistyped.wait().success();
+        let expected = if has_succeeded { &format!("total {TOTAL}") } else { "is still prepared" };
+        assert!(mistyped.output().contains(expected), "{}", mistyped.output());
     }
 
     fn assert_directory_is_locked(&self) {

@@ -5,7 +5,7 @@ mod accounts;
 use accounts::ACCOUNTS;
 use proofmark_impl::coordinator::postgres::tokio_postgres::Config;
 use proofmark_impl::coordinator::postgres::{self, Postgres};
-use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, ResourceError, Resources};
+use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
 use std::process::ExitCode;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -31,6 +31,7 @@ async fn run() -> Result<(), ResourceError> {
 
     let coordinator = Coordinator::open(directory, &resources, Options::default()).await?;
     coordinator.resolve().await?;
+    check_no_lost_log(&banks).await?;
 
     let mut clients = JoinSet::new();
     for client in 0..CLIENTS {
@@ -52,6 +53,17 @@ async fn add_bank(resources: &mut Resources, url: &str) -> Result<Participant<Po
     let name = config.get_dbname().ok_or("each URL must name its database")?.to_owned();
     accounts::create(&config).await?;
     Ok(resources.add(&name, Postgres::new(config)))
+}
+
+/// A coordinator leaves the branches of other logs alone. This program is the only one that moves this money, so such a
+/// branch shows that the directory is not the one of its earlier runs.
+async fn check_no_lost_log(banks: &[Participant<Postgres>]) -> Result<(), ResourceError> {
+    for bank in banks {
+        if let Some(name) = bank.resource().prepared().await?.first() {
+            return Err(format!("{name} is still prepared; give the directory of the run that has begun it").into());
+        }
+    }
+    Ok(())
 }
 
 async fn make_transfers(
