@@ -18,8 +18,9 @@ const ENDS_EARLY: &[(Link, &str)] = &[
     (Link::ModelDrivenTests, "Checkpoint"),
     (Link::ClientHistories, ATOMIC),
 ];
-/// The same evidence, for a bug whose harm the history of commits repairs.
-const ENDS_EARLY_BUT_RECOVERS: &[(Link, &str)] =
+/// The same evidence, for a bug that breaks atomicity only after two listings and a crash before the sync. The sample of
+/// client histories does not reach that.
+const ENDS_EARLY_WITH_RARE_HARM: &[(Link, &str)] =
     &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES), (Link::ModelDrivenTests, "Checkpoint")];
 /// The evidence of a wrong checkpoint. The exhaustive search reports that the code never takes the correct one.
 const WRONG_CHECKPOINT: &[(Link, &str)] = &[
@@ -55,7 +56,7 @@ pub(super) const MUTANTS: &[CodeMutant<Bug>] = &[
         .killed_by(DIVERGES)
         .lesson("only a transaction's own coordinator may presume its abort"),
     CodeMutant::new("unlisted-counts-as-committed", Bug::UnlistedCountsAsCommitted)
-        .killed_by(ENDS_EARLY_BUT_RECOVERS)
+        .killed_by(ENDS_EARLY_WITH_RARE_HARM)
         .lesson("a listing that lacks a transaction proves no commit, since it may precede the prepare"),
     CodeMutant::new("lists-once", Bug::ListsOnce)
         .killed_by(&[(Link::ClientHistories, NONE_IN_DOUBT)])
