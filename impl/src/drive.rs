@@ -78,6 +78,7 @@ mod pauses;
 #[doc(hidden)]
 pub mod pool;
 mod progress;
+mod roles;
 mod rollback;
 mod storage;
 mod tasks;
@@ -100,6 +101,7 @@ pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
 pub(crate) use handle::{Gate, Gates};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
+pub(crate) use roles::RoleUse;
 pub use storage::{ClusterId, Identity, Storage};
 pub use tcp::{Tcp, TcpOptions};
 pub use tls::Tls;
@@ -155,6 +157,15 @@ pub enum Error {
         node: NodeId,
         /// The peer.
         witness: NodeId,
+    },
+    /// A node of the store has no roles, although it or its cluster has had them.
+    #[error("{directory} belongs to a cluster with roles{}, but this node has none, so every certificate would have all \
+             rights", .peer.map(|peer| format!(", as node {peer} has shown")).unwrap_or_default())]
+    LacksRoles {
+        /// The data directory.
+        directory: PathBuf,
+        /// The peer with roles, unless the directory has remembered them.
+        peer: Option<NodeId>,
     },
     /// The write-ahead log is intact, but this program cannot read its contents.
     #[error("{directory}: {problem}")]

@@ -41,7 +41,7 @@ pub(crate) use client::wrong_response;
 pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};
-pub use salvage::salvage;
+pub use salvage::{Copies, Salvaged, salvage};
 pub use serve::{RaftNode, ServeError, ServeOptions, Start, initialize, serve};
 pub use shards::{SalvageReport, SalvagedShard};
 pub use store::{Command, Limits, Store};

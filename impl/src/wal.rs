@@ -33,13 +33,12 @@ mod file_system;
 mod format;
 mod identity;
 mod mark;
-#[cfg(feature = "drive")]
-mod peers;
+mod origin;
 mod pool;
 mod recovery;
-#[cfg(feature = "drive")]
-mod schema;
 mod segment;
+#[cfg(feature = "drive")]
+mod side_files;
 mod snapshot;
 mod spare;
 mod stale;
@@ -58,19 +57,19 @@ pub use error::{Damage, Error};
 pub use file_system::{Disk, File, FileSystem, Lock};
 pub use identity::FileId;
 pub use mark::CopyEvidence;
+pub use origin::Acceptance;
 pub use snapshot::SnapshotWriter;
 
 #[cfg(feature = "coordinator")]
 pub(crate) use directory::MAX_SEGMENT_BYTES;
-pub(crate) use format::Position;
-pub(crate) use recovery::IfCopied;
+pub(crate) use recovery::Verified;
 #[cfg(feature = "drive")]
-pub(crate) use {format::Progress, peers::PeersFile, peers::Synced};
+pub(crate) use {format::Progress, format::SideFile, side_files::SideWriter, side_files::Synced};
 
 use crate::Planted;
 use directory::Directory;
-use mark::Marking;
-use recovery::Repaired;
+use format::Position;
+use origin::Original;
 use segment::Segment;
 use spare::Spare;
 
@@ -92,50 +91,24 @@ impl Wal {
     /// Fails if the log is in use, damaged, a copy or of an unknown version, and changes no file in these cases. Also
     /// fails on an I/O error, and if there is no space for a new log. An existing log opens on a full disk.
     pub fn open(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
-        Self::open_and_collect(directory, options, IfCopied::Refuse)
+        let mut frames = Vec::new();
+        let mut verified = Verified::read(directory, options, &mut |frame| frames.push(frame.to_vec()))?;
+        verified.check_original()?;
+        let recovered = Recovered { snapshot: verified.snapshot.take(), frames, torn_bytes: verified.torn_bytes };
+        Ok((verified.repair()?, recovered))
     }
 
-    /// Does the same as [`Self::open`], but also opens a copy, which may lack synced frames. Ask
-    /// [`Self::copy_evidence`] whether it is one. It stays a copy until [`Self::accept_copy`] is called.
+    /// States that a copy of a log is current, so that [`Self::open`] takes it. If the original is still at the path
+    /// where it was last opened, it counts as a copy from now on. A later copy is refused again.
+    ///
+    /// Call this only when an operator asks for it, and never because `open` has failed.
     ///
     /// # Errors
     ///
-    /// Fails like [`Self::open`], but never with [`Error::Copied`].
-    pub fn open_even_if_copied(directory: &Path, options: Options) -> Result<(Self, Recovered), Error> {
-        Self::open_and_collect(directory, options, IfCopied::Open)
-    }
-
-    pub(crate) fn open_and_collect(
-        directory: &Path,
-        options: Options,
-        if_copied: IfCopied,
-    ) -> Result<(Self, Recovered), Error> {
-        let mut frames = Vec::new();
-        let (wal, recovered, _) =
-            Self::open_with(directory, options, if_copied, &mut |frame| frames.push(frame.to_vec()))?;
-        Ok((wal, Recovered { frames, ..recovered }))
-    }
-
-    /// Does the same as [`Self::open`], but passes the frames to `take` instead of keeping them in memory. Also
-    /// returns the position of the first one.
-    pub(crate) fn open_with(
-        directory: &Path,
-        options: Options,
-        if_copied: IfCopied,
-        take: &mut dyn FnMut(&[u8]),
-    ) -> Result<(Self, Recovered, Position), Error> {
-        let directory = Arc::new(Directory::open(directory, options)?);
-        let Repaired { start, tail, spare, recovered } = recovery::recover(&directory, if_copied, take)?;
-        let spare = Spare::new(Arc::clone(&directory), tail.end().segment + 1, spare)?;
-        Ok((Self { directory, tail, spare, start }, recovered, start))
-    }
-
-    /// Returns the reason why the files count as a copy, if they do.
-    pub fn copy_evidence(&self) -> Option<CopyEvidence> {
-        match *self.directory.marking.lock() {
-            Marking::Copy(evidence) => Some(evidence),
-            Marking::Original(_) | Marking::Unmarked => None,
-        }
+    /// Fails like [`Self::open`], and if the copy or its original proves the statement false: with [`Error::Copied`] or
+    /// [`Error::BehindOriginal`], or with [`Error::Locked`] if the original is in use. No file changes in these cases.
+    pub fn accept_copy(directory: &Path, options: Options) -> Result<Acceptance, Error> {
+        Verified::read(directory, options, &mut |_| {})?.accept_copy()
     }
 
     /// Returns whether the file system identifies the directory. If not, a whole copy of it looks like the original.
@@ -144,20 +117,16 @@ impl Wal {
     ///
     /// If the directory cannot be examined, which poisons the log.
     pub fn notices_copies(&self) -> Result<bool, Error> {
-        Ok(self.directory.identify(None)?.is_some_and(|identity| identity != FileId::default()))
+        self.directory.has_identity()
     }
 
-    /// Makes a copy the original, durably. A later copy of it is noticed again. Does nothing if the log is no copy.
-    ///
-    /// # Errors
-    ///
-    /// After [`Error::Full`] the log is usable, and still a copy. Other errors poison it.
-    pub fn accept_copy(&mut self) -> Result<(), Error> {
+    /// Makes a copy the original, durably. After [`Error::Full`] the log is usable, and still a copy.
+    pub(crate) fn become_original(&mut self, former: Option<Original>) -> Result<Acceptance, Error> {
         self.directory.check_poison()?;
-        if self.copy_evidence().is_none() {
-            return Ok(());
+        if !matches!(*self.directory.marking.lock(), mark::Marking::Copy) {
+            return Ok(Acceptance::NoCopy);
         }
-        mark::create(&self.directory, self.start.progress())
+        mark::create(&self.directory, self.start.progress(), former)
     }
 
     /// Records how far the log is synced, so that a restore of earlier files into this directory is noticed even after
@@ -170,12 +139,6 @@ impl Wal {
     /// An error poisons the log. Lack of space is none: the mark then stays where it is.
     pub fn advance_mark(&mut self) -> Result<(), Error> {
         mark::advance(&self.directory, None)
-    }
-
-    /// Reads the frames that recovery has found again. Call it before the first append.
-    #[cfg(feature = "drive")]
-    pub(crate) fn read_again(&self, start: Position, take: &mut dyn FnMut(&[u8])) -> Result<(), Error> {
-        recovery::read_again(&self.directory, (start, self.tail.end()), take)
     }
 
     /// Appends one frame, which is durable after the next [`sync`](Self::sync) at the latest.

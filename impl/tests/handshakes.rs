@@ -194,6 +194,31 @@ async fn a_node_does_not_start_with_a_damaged_list_of_directories() {
 }
 
 #[tokio::test]
+async fn a_clone_is_refused_while_its_original_sends_pings() {
+    let witness = raft_node(1, new_disk()).await;
+    let mut original = raft_node(2, new_disk()).await;
+    let (_, hello) = original.connect_to(witness.id).await;
+    let mut stream = TcpStream::connect(&witness.address).await.unwrap();
+    stream.write_all(&frame(&hello)).await.unwrap();
+    let mut clone = raft_node(2, original.disk.after_kill()).await;
+
+    // On a busy machine, a ping can be too old by the time of the handshake.
+    let refused = async {
+        loop {
+            stream.write_all(&frame(&[1, 0, 0])).await.unwrap();
+            if let Err(refusal) = clone.greet(&witness).await {
+                return refusal;
+            }
+        }
+    };
+    let refusal = timeout(PATIENCE, refused).await.unwrap();
+    assert!(refusal.contains("node 2 is connected already"), "{refusal}");
+
+    // After a power loss, the connection stays open and silent.
+    timeout(PATIENCE, async { while clone.greet(&witness).await.is_err() {} }).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_peer_of_a_release_that_is_too_old_is_told_how_to_upgrade() {
     let of_raft = raft_node(1, new_disk()).await;
     let of_paxos = paxos_node(1, Members::new([NodeId(1), NodeId(2)], [])).await;

@@ -16,8 +16,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     let [path, line] = <[String; 2]>::try_from(arguments).map_err(|_| "usage: fenced_file FILE LINE")?;
     let client = Client::connect(["127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"], Options::default()).await?;
+    let fence = Fence::new(format!("{path}.fence")).for_lock(&path, client.issuer().await?);
     let guard = client.lock(&path).await?;
-    let fence = Fence::new(format!("{path}.fence")).for_lock(&path, client.cluster_id().0);
     // Blocking this thread would hold up the renewals of the lease.
     tokio::task::spawn_blocking(move || {
         // A missing fence may have been lost, so only a holder that still has the lock may create it.

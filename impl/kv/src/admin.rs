@@ -5,7 +5,7 @@ use crate::output::{Format, keys};
 use crate::serve::peer_list;
 use crate::{Exit, Failure, Result, files, note, program, quote, restore, salvage, status, usage};
 use proofmark_core::NodeId;
-use proofmark_impl::kv::{Client, Protocol, Role};
+use proofmark_impl::kv::{Client, Copies, Protocol, Role};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -58,9 +58,10 @@ pub(crate) async fn snapshot(client: &Client, command: Snapshot, format: Format)
         Snapshot::Save { from, .. } if from.is_empty() => {
             files::save_snapshot(file, client).await.map_err(|failure| suggest_salvage(failure, client))?
         }
-        Snapshot::Save { from, accept_missing_shards, .. } => {
+        Snapshot::Save { from, copy_is_current, accept_missing_shards, .. } => {
+            let copies = if *copy_is_current { Copies::AreCurrent } else { Copies::MayBeOld };
             let summary;
-            (summary, report) = files::salvage_snapshot(file, from, *accept_missing_shards).await?;
+            (summary, report) = files::salvage_snapshot(file, from, copies, *accept_missing_shards).await?;
             summary
         }
     };

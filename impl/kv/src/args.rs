@@ -58,7 +58,13 @@ pub(crate) enum Command {
     /// Print the value of a key, or the keys of a range with their values
     Get(Get),
     /// Delete a key or a range
-    Delete(Range),
+    Delete {
+        #[command(flatten)]
+        range: Range,
+        /// Allow a range with an empty KEY, such as '' --prefix for all keys
+        #[arg(long)]
+        all: bool,
+    },
     /// Print the changes of a key or a range, until Ctrl-C
     Watch {
         #[command(flatten)]
@@ -227,6 +233,9 @@ pub(crate) enum Snapshot {
         /// shards, repeat this for each surviving node, or name the directory that has their directories
         #[arg(long, value_name = "DIR")]
         from: Vec<PathBuf>,
+        /// With --from: state that each directory that is a copy was made after its node's last stop
+        #[arg(long, requires = "from")]
+        copy_is_current: bool,
         /// With --from: save the file although no directory has a copy of some shards, whose keys are then lost
         #[arg(long, requires = "from")]
         accept_missing_shards: bool,

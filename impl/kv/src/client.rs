@@ -23,7 +23,7 @@ pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
     let result = match command {
         Command::Put(arguments) => put(&client, arguments, format).await,
         Command::Get(arguments) => get(&client, arguments, format).await,
-        Command::Delete(range) => delete(&client, range.into(), format).await,
+        Command::Delete { range, all } => delete(&client, range.into(), all, format).await,
         Command::Watch { range, rev } => watch(&client, range.into(), rev, format).await,
         Command::Txn { compare, success, failure } => {
             txn(&client, TxnRequest { compare, success, failure }, format).await
@@ -89,7 +89,10 @@ async fn get(client: &Client, Get { range, stale, limit, count, raw }: Get, form
     }
 }
 
-async fn delete(client: &Client, range: KeyRange, format: Format) -> Result {
+async fn delete(client: &Client, range: KeyRange, allows_all: bool, format: Format) -> Result {
+    if range.key.is_empty() && !range.range_end.is_empty() && !allows_all {
+        return Err(usage("the key is empty, as after an unset variable; to delete from the first key on, add --all"));
+    }
     let DeleteRangeResponse { revision, deleted } = client.delete_range(range).await?;
     let json = json!({ "deleted": deleted, "revision": revision });
     format.print(&format!("deleted {}{}", keys(deleted), with_revision(revision)), &json)

@@ -61,7 +61,7 @@ impl Fence {
         let holder = Holder::with_sequencer(sequencer);
         let mut fence = fence::Fence::new(&self.file);
         if let Some(holder) = &holder {
-            fence = fence.for_lock(&holder.lock, holder.cluster.0);
+            fence = fence.for_lock(&holder.lock, holder.issuer);
         }
 
         let inside = match fence.enter(sequencer) {

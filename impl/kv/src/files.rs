@@ -3,7 +3,7 @@
 use crate::{Exit, Failure, Result, usage};
 use proofmark_impl::drive::Tls;
 use proofmark_impl::kv::shards::SalvageReport;
-use proofmark_impl::kv::{Backup, Client, salvage};
+use proofmark_impl::kv::{Backup, Client, Copies, salvage};
 use std::fs::File;
 use std::io::{self, BufReader, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -84,20 +84,24 @@ async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 pub(crate) async fn salvage_snapshot(
     path: &Path,
     from: &[PathBuf],
+    copies: Copies,
     accepts_missing_shards: bool,
 ) -> Result<((u64, u64), Option<SalvageReport>)> {
     // Reading can take minutes. A wrong path must show before that, and an interruption must leave no file behind.
     drop(temporary_file(path).map_err(failed(path))?);
-    let (contents, report) = salvage(from).map_err(|error| match Failure::from(error) {
+    let salvaged = salvage(from, copies).map_err(|error| match Failure::from(error) {
         Failure(Exit::Io, problem) => {
             Failure(Exit::Io, format!("{problem}\n  `--from` needs stopped nodes; leave out a damaged directory"))
         }
         failure => failure,
     })?;
-    if let Some(report) = report.as_ref().filter(|_| !accepts_missing_shards) {
+    crate::salvage::warn_of_directories(&salvaged);
+    if let Some(report) = &salvaged.report
+        && !accepts_missing_shards
+    {
         crate::salvage::check_whole(report)?;
     }
-    Ok((until_signal(write_snapshot(path, &contents)).await?, report))
+    Ok((until_signal(write_snapshot(path, &salvaged.file)).await?, salvaged.report))
 }
 
 async fn write_snapshot(path: &Path, contents: &[u8]) -> Result<(u64, u64)> {
@@ -135,9 +139,10 @@ pub(crate) fn create(path: &Path, contents: &[u8]) -> Result {
     file.as_file_mut().write_all(contents).and_then(|()| persist(file, path)).map_err(failed(path))
 }
 
-/// Creates a temporary file beside `path`. The error does not name it, since the user has not.
+/// Creates a temporary file beside `path`, with a name that explains it if a kill leaves it behind. The error does not
+/// name it, since the user has not.
 fn temporary_file(path: &Path) -> io::Result<NamedTempFile> {
-    NamedTempFile::new_in(directory_of(path)).map_err(|error| {
+    tempfile::Builder::new().prefix("incomplete-").suffix(".tmp").tempfile_in(directory_of(path)).map_err(|error| {
         let cause = error.to_string();
         io::Error::new(error.kind(), cause.split(" at path ").next().unwrap_or(&cause))
     })

@@ -27,7 +27,7 @@ mod txn;
 use clap::{CommandFactory, Parser};
 use proofmark_impl::drive::{self, Refusal};
 use proofmark_impl::kv::{ClientError, ServeError};
-use proofmark_impl::wal::CopyEvidence;
+use proofmark_impl::wal::{self, CopyEvidence};
 use serve::config::Settings;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -211,7 +211,12 @@ impl From<ServeError> for Failure {
                  `kv snapshot save FILE --from DIR`, and restore that file.",
                 directory.display()
             )),
-            ServeError::Storage(outdated @ drive::Error::Outdated { .. }) => usage(outdated.to_string()),
+            ServeError::Storage(
+                drive::Error::Outdated { .. } | drive::Error::Wal(wal::Error::BehindOriginal { .. }),
+            ) => usage(error.to_string()),
+            ServeError::Storage(drive::Error::LacksRoles { .. }) => usage(format!(
+                "{error}\n  Give it the --roles of the other nodes, or turn roles off with --roles-insecure."
+            )),
             ServeError::Storage(drive::Error::HasData { directory }) => usage(format!(
                 "{} already has data; start the node without --init, or use another directory for a new one",
                 directory.display()

@@ -21,7 +21,7 @@ use crate::{Exit, Failure, Result, note};
 use confinement::Confinement;
 use job::{End, Job};
 use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTIN, SIGTTOU};
-use proofmark_impl::locks::client::{Client, Error, Guard, LockOptions, Mode, Options, Status};
+use proofmark_impl::locks::client::{Client, Error, Guard, Issuer, LockOptions, Mode, Options, Status};
 use proofmark_impl::locks::service::check_data;
 use proofmark_impl::replicated::Bytes;
 use proofmark_input::units::parse_duration;
@@ -106,11 +106,11 @@ impl Lock {
     }
 
     async fn hold(&self, client: &Client, request: LockOptions, signals: &mut Signals) -> Result<End> {
-        let guard = tokio::select! {
-            guard = self.acquire(client, request) => guard?,
+        let (issuer, guard) = tokio::select! {
+            acquired = self.acquire(client, request) => acquired?,
             signal = signals.next() => return Ok(End::Signal(signal)),
         };
-        let holder = Holder { lock: self.name.clone(), cluster: client.cluster_id(), sequencer: guard.sequencer() };
+        let holder = Holder { lock: self.name.clone(), issuer, sequencer: guard.sequencer() };
         let mut job = Job::start(&self.command, &holder.environment(&self.connection), self.grace)?;
         job.extend(&guard);
         let result = supervise(&mut job, &guard, signals, LONGEST_EXTENSION_DELAY.min(self.lease / 16)).await;
@@ -118,7 +118,8 @@ impl Lock {
         end_processes(&mut job, &guard, signals).await.and(result)
     }
 
-    async fn acquire(&self, client: &Client, request: LockOptions) -> Result<Guard> {
+    async fn acquire(&self, client: &Client, request: LockOptions) -> Result<(Issuer, Guard)> {
+        let issuer = client.issuer().await?;
         let name = escape(self.name.as_bytes());
         let mut guard = client.lock_with(&self.name, request).await.map_err(|error| match error {
             Error::Taken => Failure(Exit::Taken, format!("lock {name} is taken; the command was not run")),
@@ -130,7 +131,7 @@ impl Lock {
         if let Some(data) = &self.data {
             guard.set_data(data.clone()).await?;
         }
-        Ok(guard)
+        Ok((issuer, guard))
     }
 }
 

@@ -1,12 +1,29 @@
-//! The report of `kv snapshot save --from` for a store with shards.
+//! The report of `kv snapshot save --from`.
 
 use crate::output::{Format, escape, set_bytes};
 use crate::{Result, note, usage};
-use proofmark_impl::kv::KeyRange;
 use proofmark_impl::kv::shards::{SalvageReport, SalvagedShard};
+use proofmark_impl::kv::{KeyRange, Salvaged};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fmt::Display;
+
+/// Names the directories that may lack data of their nodes.
+pub(crate) fn warn_of_directories(salvaged: &Salvaged) {
+    for copy in &salvaged.copies {
+        note(&format!(
+            "warning: {} is a copy, which may lack later writes; if it was made after its node's last stop, state that \
+             with --copy-is-current",
+            copy.display()
+        ));
+    }
+    for outdated in &salvaged.outdated {
+        note(&format!(
+            "warning: {} is outdated: its node once had data that it lacks, even if its revision is the highest",
+            outdated.display()
+        ));
+    }
+}
 
 /// Prints the summary of a file and the state of each shard. The warnings come last, so that they stay on the screen.
 pub(crate) fn print(report: &SalvageReport, summary: String, mut json: Value, format: Format) -> Result {

@@ -3,7 +3,7 @@
 pub(crate) mod allocator;
 pub(crate) mod config;
 pub(crate) mod descriptors;
-mod exposure;
+pub(crate) mod exposure;
 mod metrics;
 pub(crate) mod reload;
 mod roles;
@@ -19,7 +19,7 @@ use clap::value_parser;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{self, Backup, Limits, Protocol, ServeOptions, Start};
-use proofmark_impl::wal;
+use proofmark_impl::wal::{self, Acceptance};
 use proofmark_input::names::InputError;
 use proofmark_input::units::{parse_duration, parse_positive_duration, parse_size};
 use std::collections::BTreeMap;
@@ -98,6 +98,9 @@ pub(crate) struct Serve {
     /// Accepted as in etcd; a restore always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
+    /// After a restore, grant no lock for this long; give the longest lease of the old cluster's holders
+    #[arg(long, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
+    restore_lock_delay: Duration,
     /// Shortest time without a leader before an election
     #[arg(long, value_name = "DUR", default_value = "1s", value_parser = parse_duration)]
     election_timeout: Duration,
@@ -117,6 +120,9 @@ pub(crate) struct Serve {
     /// Rights of clients, in lines such as `patroni read,write /service/`; SIGHUP reloads them and the certificates
     #[arg(long, value_name = "FILE")]
     roles: Option<PathBuf>,
+    /// Allow running without --roles although this node or its cluster has had them; each certificate gets all rights
+    #[arg(long, conflicts_with = "roles")]
+    roles_insecure: bool,
     /// Serve metrics for Prometheus at this address, under /metrics
     #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     metrics: Option<SocketAddr>,
@@ -159,11 +165,13 @@ impl Serve {
         options.domain.clone_from(&self.domain);
         options.election_timeout = self.election_timeout;
         options.probe_period = self.probe_period;
+        options.restore_lock_delay = self.restore_lock_delay;
         options.limits = Limits { quota_bytes: self.quota.0, history_bytes: self.history.0 };
         options.network.tls = self.certificates.read()?;
         options.network.insecure = self.insecure;
         options.network.max_clients = self.max_clients as usize;
         options.roles = self.roles.as_deref().map(roles::read).transpose().map_err(usage)?;
+        options.roles_insecure = self.roles_insecure;
         options.validate().map_err(usage)?;
         exposure::check(self, &options)?;
         // The options get their URL only when the node listens, and a local cluster must fail before that.
@@ -207,13 +215,15 @@ impl Serve {
     /// Makes a copy the directory of a node, and says what to do next.
     fn accept_copy(&self, id: NodeId) -> Result {
         let directory = self.node_dir(id);
-        let was_copy = Storage::accept_copy(&directory, wal::Options::default()).map_err(kv::ServeError::from)?;
-        let result = if was_copy {
-            format!(
-                "is now the directory of node {id}; delete the original, which could still start and undo writes, and"
-            )
-        } else {
-            "is no copy;".to_owned()
+        let result = match Storage::accept_copy(&directory, wal::Options::default()).map_err(kv::ServeError::from)? {
+            Acceptance::NoCopy => "is no copy;".to_owned(),
+            Acceptance::ReplacesOriginal(original) => {
+                format!("is now the directory of node {id}, and {} no longer starts;", original.display())
+            }
+            _ => format!(
+                "is now the directory of node {id}; its original is not here or cannot be changed, so delete that if it \
+                 exists, since it could still start and undo writes, and"
+            ),
         };
         note(&format!("{} {result} start the node without --copy-is-current", directory.display()));
         Ok(())

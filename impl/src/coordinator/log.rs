@@ -79,10 +79,16 @@ struct Contents {
 impl DecisionLog {
     /// Opens or creates a log, and starts the core from it.
     pub(super) fn start(directory: &Path, resources: &[Arc<str>], options: &Options) -> Result<Started, OpenError> {
-        let (wal, recovered) =
-            wal::Wal::open_and_collect(directory, options.wal.clone(), wal::IfCopied::OpenAndSuspectUnmarked)?;
+        let mut frames = Vec::new();
+        let mut verified =
+            wal::Verified::read(directory, options.wal.clone(), &mut |frame| frames.push(frame.to_vec()))?;
+        // A backup may have left the mark out.
+        if verified.is_unmarked()? {
+            verified.evidence = Some(wal::CopyEvidence::MissingMark);
+        }
+        let snapshot = verified.snapshot.take();
         let mut contents = Contents::default();
-        for bytes in recovered.snapshot.iter().chain(&recovered.frames) {
+        for bytes in snapshot.iter().chain(&frames) {
             contents.add(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;
         }
         let Contents { catalog, records, is_closed, is_version_1 } = contents;
@@ -94,7 +100,7 @@ impl DecisionLog {
         let nodes = nodes.ok_or_else(|| OpenError::Invalid { problem: TOO_MANY_RESOURCES.to_owned() })?;
 
         let (mut core, mut effects) = ResourceCoordinator::recover(&core_config(&nodes, options), &records);
-        let mut stale_copy = if is_closed || is_new { None } else { suspect_copy(&wal, options)? };
+        let mut stale_copy = if is_closed || is_new { None } else { suspect_copy(&verified, options)? };
         mutate!(options, TrustsCopy => stale_copy = None);
         if stale_copy.is_some() || is_version_1 {
             effects = effects.then(core.doubt_earlier_runs());
@@ -112,10 +118,10 @@ impl DecisionLog {
 
         let catalog = Arc::new(catalog);
         let mut log = Self {
-            wal,
+            wal: verified.repair()?,
             catalog: Arc::clone(&catalog),
-            frame_bytes: recovered.frames.iter().map(|frame| frame.len() as u64).sum(),
-            snapshot_bytes: recovered.snapshot.map_or(0, |snapshot| snapshot.len() as u64),
+            frame_bytes: frames.iter().map(|frame| frame.len() as u64).sum(),
+            snapshot_bytes: snapshot.map_or(0, |snapshot| snapshot.len() as u64),
             segment_bytes: options.wal.segment_bytes.min(wal::MAX_SEGMENT_BYTES),
             is_ahead_of_mark: false,
         };
@@ -130,7 +136,7 @@ impl DecisionLog {
             );
         }
         // The log now records what it may lack, so these files can become the original.
-        unless_full(log.wal.accept_copy())?;
+        unless_full(log.wal.become_original(None).map(drop))?;
         Ok(Started { log, catalog, core, incarnation, nodes, outputs })
     }
 
@@ -224,8 +230,8 @@ fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool) -> Vec<u
 }
 
 /// Returns the reason why the files may be a copy, if there is one.
-fn suspect_copy(wal: &wal::Wal, options: &Options) -> Result<Option<String>, wal::Error> {
-    if let Some(evidence) = wal.copy_evidence() {
+fn suspect_copy(wal: &wal::Verified, options: &Options) -> Result<Option<String>, wal::Error> {
+    if let Some(evidence) = wal.evidence {
         return Ok(Some(evidence.to_string()));
     }
     let is_original = options.assumes_original || wal.notices_copies()?;

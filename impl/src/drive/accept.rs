@@ -94,7 +94,13 @@ async fn greet<S: Service>(
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from)).map_err(invalid)?;
             shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
             let credentials = hello.credentials.expect("the check has refused a peer without credentials");
+            let has_roles = credentials.has_roles;
             shared.admission.admit(peer.from, *credentials).await?;
+            shared.check_not_running(peer.from).map_err(invalid)?;
+            if version >= ROLES_VERSION {
+                let members = 1 + shared.peers.lock().len();
+                shared.admission.compare_roles(peer.from, has_roles, members).await?;
+            }
             (Guest::Peer(peer), enter(&pools.peers).await?)
         } else {
             let gate = handle.gates.as_ref().map(|gates| gates(certificate.as_ref()));
@@ -140,6 +146,7 @@ async fn serve_peer<S: Service>(
 ) -> io::Result<()> {
     let silent = |_| io::Error::new(ErrorKind::TimedOut, format!("the peer has sent nothing for {PEER_TIMEOUT:?}"));
     let mut meter = Meter::new();
+    let connection = Arc::new(());
     let mut witness = Witness::new(shared.admission.rollback.as_deref(), peer.from);
     writer.write(&Receipt::Delivered).await?;
     loop {
@@ -160,7 +167,8 @@ async fn serve_peer<S: Service>(
                 Frame::Ping(ping) => {
                     shared.check_incarnation(peer.from, ping.incarnation).map_err(invalid)?;
                     meter.record_ping();
-                    let heard = Heard { at: Instant::now(), address: peer.address.clone(), ping };
+                    let connection = Arc::downgrade(&connection);
+                    let heard = Heard { at: Instant::now(), address: peer.address.clone(), ping, connection };
                     shared.heard.lock().insert(peer.from, heard);
                 }
                 Frame::Marker => writer.write(&Receipt::Delivered).await?,
@@ -211,6 +219,8 @@ async fn serve_client<S: Service>(
     }
 }
 
+/// The first version of the protocol in which peers say whether they have roles.
+const ROLES_VERSION: u16 = 5;
 const BAD_CONNECTIONS: &str = "proofmark_bad_connections_total";
 /// The silence after which a peer gives way to a new one. A running peer sends ten pings per second.
 const PEER_GRACE: Duration = Duration::from_secs(1);

@@ -7,13 +7,15 @@
 //!
 //! A directory whose disk is full may have no ID yet. Its node is admitted by the peers that know no ID for it.
 //!
-//! An earlier state of a directory has the right ID, so that is left to the [`RollbackGuard`].
+//! An earlier state of a directory has the right ID, so that is left to the [`RollbackGuard`]. The [`RolesGuard`]
+//! stops a node that lacks the roles of its peers.
 
-use super::rollback::RollbackGuard;
+use super::roles::{RoleUse, RolesGuard};
+use super::rollback::{History, RollbackGuard};
 use super::wire::{encode, invalid};
 use super::{Error, Storage, host};
 use crate::replicated::Fingerprint;
-use crate::wal::{self, PeersFile};
+use crate::wal::{self, SideFile, SideWriter, Wal};
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -30,6 +32,8 @@ pub(super) struct Admission {
     directories: Option<Arc<Mutex<Directories>>>,
     /// `None` for a volatile storage.
     pub(super) rollback: Option<Arc<RollbackGuard>>,
+    /// `None` for a volatile storage.
+    roles: Option<RolesGuard>,
 }
 
 /// The part of a peer's handshake that decides whether it is admitted.
@@ -38,10 +42,13 @@ pub(super) struct Credentials {
     /// The directories that the sender knows, including its own.
     directories: DirectoryIds,
     fingerprint: Option<Fingerprint>,
+    /// Whether the sender has roles. It is sent only if it is true, and is unknown before version 5.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_roles: bool,
 }
 
 struct Directories {
-    file: PeersFile,
+    file: SideWriter,
     /// Invariant: these are the contents of the file. An entry never changes.
     known: DirectoryIds,
     /// The ID that the node's own directory gets, if it has none yet.
@@ -53,24 +60,38 @@ struct Directories {
 type DirectoryIds = BTreeMap<NodeId, u64>;
 
 impl Admission {
-    /// Reads the known directories. It needs no free space, so that a node can start on a full disk.
-    pub(super) fn open(storage: &Storage, fingerprint: Option<Fingerprint>) -> Result<Self, Error> {
+    /// Checks the files beside the log, and only then repairs the log, which it returns too. It needs no free space, so
+    /// that a node can start on a full disk.
+    pub(super) fn open(
+        storage: &mut Storage,
+        fingerprint: Option<Fingerprint>,
+        roles: RoleUse,
+    ) -> Result<(Self, Option<Wal>), Error> {
         let node = storage.identity.node;
-        let Some(wal) = &storage.wal else { return Ok(Self { node, fingerprint, directories: None, rollback: None }) };
-        let (file, data) = wal.open_peers()?;
-        let known: DirectoryIds = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
-        let (own, new_id) = (known.get(&node).copied(), wal.random());
-        let directories = Some(Arc::new(Mutex::new(Directories { file, known, new_id, refusal: None })));
-        let admission = Self { node, fingerprint, directories, rollback: RollbackGuard::open(storage)?.map(Arc::new) };
+        let known: DirectoryIds = storage.read_side_file(SideFile::Peers)?.unwrap_or_default();
+        let history = History::read(storage)?;
+        let needs_roles = RolesGuard::check(storage, roles)?;
+        let Some(wal) = storage.repair()? else { return Ok((Self { node, fingerprint, ..Self::default() }, None)) };
+
+        let own = known.get(&node).copied();
+        let file = wal.side_writer(SideFile::Peers);
+        let admission = Self {
+            node,
+            fingerprint,
+            directories: Some(Arc::new(Mutex::new(Directories { file, known, new_id: wal.random(), refusal: None }))),
+            rollback: Some(Arc::new(RollbackGuard::start(storage, &wal, history)?)),
+            roles: Some(RolesGuard::start(storage, &wal, roles, needs_roles)?),
+        };
         admission.share_own_id(own);
-        Ok(admission)
+        Ok((admission, Some(wal)))
     }
 
     /// Returns the node's credentials for a peer.
     pub(super) async fn credentials(&self, peer: NodeId) -> io::Result<Credentials> {
         let fingerprint = self.fingerprint.clone();
+        let has_roles = self.roles.as_ref().is_some_and(RolesGuard::has_roles);
         let Some(directories) = self.lock().await else {
-            return Ok(Credentials { directories: DirectoryIds::new(), fingerprint });
+            return Ok(Credentials { directories: DirectoryIds::new(), fingerprint, has_roles });
         };
         let own = [(self.node, directories.new_id)].into();
         let (directories, _) = learn(directories, own).await?;
@@ -82,7 +103,7 @@ impl Admission {
         let known = &directories.known;
         let ends = [self.node, peer].into_iter().filter_map(|node| known.get_key_value(&node));
         let directories = known.iter().rev().take(SHARED_IDS).chain(ends).map(|(node, id)| (*node, *id)).collect();
-        Ok(Credentials { directories, fingerprint })
+        Ok(Credentials { directories, fingerprint, has_roles })
     }
 
     /// Checks the credentials of a peer, and stores the directories that are new. A refused peer changes nothing.
@@ -111,11 +132,21 @@ impl Admission {
         }
     }
 
-    /// Completes when a peer has proved that the node's directory has gone back in time.
-    pub(super) async fn outdated(&self) -> Error {
-        match &self.rollback {
-            Some(guard) => guard.outdated().await,
-            None => std::future::pending().await,
+    /// Learns whether a peer that is admitted has roles, in a cluster with this number of members.
+    pub(super) async fn compare_roles(&self, peer: NodeId, has_roles: bool, members: usize) -> io::Result<()> {
+        let Some(guard) = &self.roles else { return Ok(()) };
+        guard.meet(peer, has_roles, members).await
+    }
+
+    /// Completes when a peer has shown that the node must not run.
+    pub(super) async fn objection(&self) -> Error {
+        let Some((rollback, roles)) = self.rollback.as_ref().zip(self.roles.as_ref()) else {
+            return std::future::pending().await;
+        };
+        tokio::select! {
+            biased;
+            error = rollback.outdated() => error,
+            error = roles.objection() => error,
         }
     }
 
@@ -129,6 +160,9 @@ impl Admission {
     pub(super) async fn close(&self) {
         self.store_sightings().await;
         self.lock().await;
+        if let Some(guard) = &self.roles {
+            guard.close().await;
+        }
     }
 
     fn share_own_id(&self, id: Option<u64>) {

@@ -2,7 +2,9 @@
 
 mod admin;
 mod checkpoints;
+mod migrations;
 mod slow_links;
+mod waiting;
 
 use super::admission::Admission;
 use super::detector::Hosted;
@@ -12,7 +14,7 @@ use super::pauses::{Pauses, Start};
 use super::tasks::{Tasks, free_in_background};
 use super::timers::Timers;
 use super::versions::{NewSchema, Versions};
-use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, Storage};
+use super::{Bug, Error, Handle, Network, Observer, Ping, Refusal, RoleUse, Storage};
 use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
 use admin::Admin;
@@ -22,12 +24,12 @@ use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{BuildHasherDefault, DefaultHasher};
 use std::io;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Arc;
-use std::task::Poll;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
+use waiting::{any, requeue};
 
 /// A node that has recovered and can run.
 pub struct Driver<S: Service> {
@@ -86,6 +88,7 @@ pub struct Options {
     pub failure_detector: Option<failure_detector::Settings>,
     /// The planted bug.
     pub planted: Planted<Bug>,
+    pub(crate) roles: RoleUse,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,7 +106,13 @@ struct Space {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { queue_bytes: 64 << 20, checkpoint_bytes: 64 << 20, failure_detector: None, planted: Planted::none() }
+        Self {
+            queue_bytes: 64 << 20,
+            checkpoint_bytes: 64 << 20,
+            failure_detector: None,
+            planted: Planted::none(),
+            roles: RoleUse::Absent,
+        }
     }
 }
 
@@ -143,14 +152,14 @@ impl<S: Service> Driver<S> {
             Ok::<_, Error>(())
         })?;
         storage.check_owner(node.configured_node())?;
-        let admission = Arc::new(Admission::open(&storage, node.fingerprint())?);
-        if let Some(new_schema) = new_schema {
-            new_schema.store(&storage)?;
+        let (admission, wal) = Admission::open(&mut storage, node.fingerprint(), options.roles)?;
+        if let Some((new_schema, wal)) = new_schema.zip(wal.as_ref()) {
+            new_schema.store(wal)?;
         }
-        let Storage { identity, wal, sizes, .. } = storage;
+        let Storage { identity, sizes, .. } = storage;
         let probes = mpsc::channel(MESSAGES);
         let (mut handle, inbox) = Handle::new(options.queue_bytes, probes.0);
-        handle.admission = admission;
+        handle.admission = Arc::new(admission);
         handle.versions = Arc::new(Versions::new(schema, node.version_of_state()));
         // The log and the network may still have operations of an earlier start.
         let mut last_id = fastrand::u64(..1 << 62);
@@ -209,7 +218,7 @@ impl<S: Service> Driver<S> {
         let result = match network.check_started() {
             Ok(()) => tokio::select! {
                 biased;
-                error = admission.outdated() => Err(error),
+                error = admission.objection() => Err(error),
                 result = self.serve(&mut network, stop) => result.map_err(Error::Disk),
             },
             refusal => refusal,
@@ -382,7 +391,7 @@ impl<S: Service> Driver<S> {
         for (command, caller) in calls.drain(..) {
             if self.space.refuses_writes && self.node.writes(&command) {
                 caller.answer(Err(Refusal::NoSpace));
-            } else if self.node.migration_by(&command).is_some_and(|version| self.awaits_upgrade(version, network)) {
+            } else if self.awaits_upgrade(&command, network) {
                 caller.answer(Err(Refusal::Busy));
             } else {
                 self.last_id += 1;
@@ -391,21 +400,6 @@ impl<S: Service> Driver<S> {
             }
         }
         self.step(|node, now, effects| node.submit(now, operations, effects));
-    }
-
-    /// Returns whether the node leads a member that could not follow a migration to this version.
-    fn awaits_upgrade(&mut self, version: u32, network: &dyn Network<S>) -> bool {
-        let Status { leader, voters, learners, .. } = self.node.status();
-        let is_outdated = |member: &NodeId| *member != self.id && !network.has_version(*member, version);
-        let outdated = voters.union(&learners).copied().find(is_outdated).filter(|_| leader == Some(self.id));
-        if std::mem::replace(&mut self.outdated_member, outdated) != outdated
-            && let Some(member) = outdated
-        {
-            tracing::warn!(
-                "commands of version {version} wait until node {member} runs it; upgrade or remove that node"
-            );
-        }
-        outdated.is_some()
     }
 
     fn screen_and_receive(&mut self, from: NodeId, mut message: S::Message) {
@@ -450,7 +444,9 @@ impl<S: Service> Driver<S> {
                 return Ok(());
             }
             let effects = std::mem::take(&mut self.effects);
-            if let Some(disk) = self.disk.as_ref().filter(|_| needs_disk) {
+            if let Some(disk) = &self.disk
+                && needs_disk
+            {
                 self.writes += 1;
                 self.is_writing = true;
                 self.write_began = self.now;
@@ -544,31 +540,6 @@ impl<S: Service> Driver<S> {
             tell(observer.as_ref());
         }
     }
-}
-
-/// Lets the tasks that are ready run first, so that their calls form one batch. Otherwise a multi-thread runtime runs
-/// the driver right after the first of them. Unlike `yield_now`, this does not wait for a poll of the sockets.
-async fn requeue() {
-    let mut is_queued = false;
-    std::future::poll_fn(|context| {
-        if std::mem::replace(&mut is_queued, true) {
-            return Poll::Ready(());
-        }
-        context.waker().wake_by_ref();
-        Poll::Pending
-    })
-    .await;
-}
-
-/// Waits until one of the futures completes. It is as fair as `select!`, whose random numbers no simulation can seed
-/// without a compiler flag.
-async fn any(futures: &mut [Pin<&mut (dyn Future<Output = ()> + Send + '_)>]) {
-    std::future::poll_fn(|context| {
-        let (before, after) = futures.split_at_mut(fastrand::usize(..futures.len()));
-        let is_ready = after.iter_mut().chain(before).any(|future| future.as_mut().poll(context).is_ready());
-        if is_ready { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
 }
 
 async fn next_report<S: Service>(disk: Option<&mut Disk<S>>) -> io::Result<Report<S>> {

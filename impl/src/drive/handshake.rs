@@ -89,7 +89,10 @@ impl Hello {
             hello.is_operator = rest.first() == Some(&1);
         }
         if hello.peer.is_some() && !rest.is_empty() {
-            hello.credentials = take(rest)?.0;
+            (hello.credentials, rest) = take(rest)?;
+        }
+        if let Some(credentials) = &mut hello.credentials {
+            credentials.has_roles = rest.first() == Some(&1);
         }
         Ok(hello)
     }
@@ -162,9 +165,9 @@ impl Welcome {
         answer: Result<&Self, String>,
         schema: Option<&Schema>,
     ) -> io::Result<()> {
-        match schema.filter(|_| answer.is_ok()) {
-            Some(schema) => writer.write(&(answer, SCHEMA_MARK, schema)).await,
-            None => writer.write(&answer).await,
+        match schema {
+            Some(schema) if answer.is_ok() => writer.write(&(answer, SCHEMA_MARK, schema)).await,
+            _ => writer.write(&answer).await,
         }
     }
 

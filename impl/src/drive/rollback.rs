@@ -16,7 +16,7 @@ pub(super) use exchange::Witness;
 
 use super::wire::{encode, invalid};
 use super::{Error, Storage, host};
-use crate::wal::{self, PeersFile, Progress, Synced};
+use crate::wal::{self, Progress, SideFile, SideWriter, Synced, Wal};
 use parking_lot::Mutex;
 use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
@@ -34,7 +34,7 @@ pub(super) struct RollbackGuard {
     /// The ID of the node's directory, once that is durable.
     pub(super) directory: OnceLock<u64>,
     synced: Synced,
-    state: Mutex<State>,
+    state: Mutex<History>,
     writer: Arc<tokio::sync::Mutex<Writer>>,
     store_soon: Notify,
     found_outdated: Notify,
@@ -61,7 +61,7 @@ pub(super) struct Sightings {
 
 /// The contents of `progress.wal`.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct State {
+pub(super) struct History {
     /// The number of runs before those in `runs`.
     forgotten_runs: u64,
     /// Invariant: all of them are durable. The last is the current one.
@@ -83,26 +83,19 @@ struct Run {
 }
 
 struct Writer {
-    file: PeersFile,
-    stored: State,
+    file: SideWriter,
+    stored: History,
 }
 
 impl RollbackGuard {
-    /// Begins a run, or continues the last one if the disk is full. Returns `None` for a volatile storage.
-    pub(super) fn open(storage: &Storage) -> Result<Option<Self>, Error> {
-        let Some(wal) = &storage.wal else { return Ok(None) };
+    /// Begins a run, or continues the last one if the disk is full.
+    pub(super) fn start(storage: &Storage, wal: &Wal, stored: History) -> Result<Self, Error> {
         let (node, path, synced) = (storage.identity.node, storage.directory.clone(), wal.synced());
-        let (file, data) = wal.open_progress()?;
-        let stored: State = data.map(|data| storage.decode(&data)).transpose()?.unwrap_or_default();
-        if let Some(witness) = stored.witness {
-            return Err(Error::Outdated { directory: path, node, witness });
-        }
-
         let mut state = stored.clone();
         state.begin(Run { id: wal.random(), start: synced.get() });
-        let mut writer = Writer { file, stored };
+        let mut writer = Writer { file: wal.side_writer(SideFile::Progress), stored };
         writer.write(state)?;
-        Ok(Some(Self {
+        Ok(Self {
             node,
             path,
             directory: OnceLock::new(),
@@ -111,7 +104,7 @@ impl RollbackGuard {
             writer: Arc::new(writer.into()),
             store_soon: Notify::new(),
             found_outdated: Notify::new(),
-        }))
+        })
     }
 
     pub(super) fn synced(&self) -> Progress {
@@ -213,7 +206,14 @@ impl RollbackGuard {
     }
 }
 
-impl State {
+impl History {
+    /// Reads the history of a directory. Fails if a peer has proved that outdated.
+    pub(super) fn read(storage: &Storage) -> Result<Self, Error> {
+        let history: Self = storage.read_side_file(SideFile::Progress)?.unwrap_or_default();
+        let Some(witness) = history.witness else { return Ok(history) };
+        Err(Error::Outdated { directory: storage.directory.clone(), node: storage.identity.node, witness })
+    }
+
     fn begin(&mut self, run: Run) {
         self.runs.push_back(run);
         if self.runs.len() > KEPT_RUNS {
@@ -235,13 +235,11 @@ impl State {
 
 impl Writer {
     /// Replaces the file, unless the disk is full or the log is closed.
-    fn write(&mut self, state: State) -> Result<(), wal::Error> {
+    fn write(&mut self, state: History) -> Result<(), wal::Error> {
         let mut data = Vec::new();
         encode(&state, &mut data);
-        match self.file.write(&data) {
-            Some(Ok(())) => self.stored = state,
-            Some(Err(error)) if !error.is_full() => return Err(error),
-            Some(Err(_)) | None => {}
+        if self.file.write_if_possible(&data)? {
+            self.stored = state;
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! The contents of a data directory.
 
 use super::wire::{decode, encode};
-use super::{Error, UNNAMED_PROTOCOL};
-use crate::wal::{self, IfCopied, SnapshotWriter, Wal};
+use super::{Error, UNNAMED_PROTOCOL, rollback};
+use crate::wal::{self, Acceptance, SideFile, SnapshotWriter, Verified, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -14,14 +14,15 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 /// The durable state of a node. Its records are decoded only at recovery, so the identity can decide their type.
+///
+/// No file changes before [`Driver::recover`](super::Driver::recover) has made all its checks.
 pub struct Storage {
     pub(super) identity: Identity,
     pub(super) directory: PathBuf,
     /// The encoded records of the checkpoint.
     checkpoint: Option<Vec<u8>>,
-    /// The start of the later frames, if there are any. They stay on the disk until they are decoded.
-    first_frame: Option<wal::Position>,
-    pub(super) wal: Option<Wal>,
+    /// The log, unless the storage is volatile. Its frames stay on the disk until they are decoded.
+    log: Option<Verified>,
     pub(super) sizes: Sizes,
 }
 
@@ -76,18 +77,20 @@ impl Storage {
     ) -> Result<(), Error> {
         Self::check_unused(directory, &options)?;
         let mut has_frames = false;
-        let (mut wal, recovered, _) = Wal::open_with(directory, options, IfCopied::Refuse, &mut |_| has_frames = true)?;
+        let log = Verified::read(directory, options, &mut |_| has_frames = true)?;
         // Another process may have been faster, and a log that has lost its checkpoint is still data.
-        if recovered.snapshot.is_some() || has_frames {
+        if log.snapshot.is_some() || has_frames {
             return Err(Error::HasData { directory: directory.to_owned() });
         }
+        log.check_original()?;
+        let mut wal = log.repair()?;
         // If only the log was lost, the directory must not keep the ID under which peers know its votes.
         wal.remove_peers()?;
         write_checkpoint(wal.begin_snapshot()?, identity, records)?;
         Ok(())
     }
 
-    /// Fails if a directory has a checkpoint. It does not open the log, since recovery can change files.
+    /// Fails if a directory has a checkpoint. It reads no file.
     pub(crate) fn check_unused(directory: &Path, options: &wal::Options) -> Result<(), Error> {
         match Contents::of(directory, options)? {
             Contents::Checkpoint => Err(Error::HasData { directory: directory.to_owned() }),
@@ -101,47 +104,56 @@ impl Storage {
     /// [`Error::NoData`] if the directory is missing or has no log, in which case nothing is created. It also fails if
     /// the directory is in use, damaged, of an unknown version, or a [copy](Error::Copied).
     pub fn open(directory: &Path, options: wal::Options) -> Result<Self, Error> {
+        let storage = Self::read(directory, options)?;
+        storage.check_original()?;
+        Ok(storage)
+    }
+
+    /// Does the same as [`Self::open`], but also reads a copy.
+    pub(crate) fn read(directory: &Path, options: wal::Options) -> Result<Self, Error> {
         let refuse = |problem: String| Error::Format { directory: directory.to_owned(), problem };
         Self::check_used(directory, &options)?;
 
-        let mut frames = None;
-        let mut count = |frame: &[u8]| *frames.get_or_insert(0) += frame.len() as u64;
-        let (wal, recovered, start) = match Wal::open_with(directory, options, IfCopied::Refuse, &mut count) {
-            Err(wal::Error::Copied { path, evidence }) => return Err(Error::Copied { directory: path, evidence }),
-            result => result?,
-        };
-        if recovered.torn_bytes > 0 {
-            tracing::warn!(bytes = recovered.torn_bytes, "discarded an incomplete write at the end of the log");
-        }
-        let mut checkpoint = recovered.snapshot.ok_or_else(|| refuse(NO_CHECKPOINT.to_owned()))?;
-        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames: frames.unwrap_or(0) };
+        let mut frames = 0;
+        let mut log = Verified::read(directory, options, &mut |frame| frames += frame.len() as u64)?;
+        let mut checkpoint = log.snapshot.take().ok_or_else(|| refuse(NO_CHECKPOINT.to_owned()))?;
+        let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames };
         let (identity, records) = decode_header(&checkpoint).map_err(refuse)?;
         checkpoint.drain(..checkpoint.len() - records.len());
-        let (directory, checkpoint, first_frame) = (directory.to_owned(), Some(checkpoint), frames.and(Some(start)));
-        Ok(Self { identity, directory, checkpoint, first_frame, wal: Some(wal), sizes })
+        Ok(Self { identity, directory: directory.to_owned(), checkpoint: Some(checkpoint), log: Some(log), sizes })
     }
 
-    /// States that a copy of a data directory is current, so that [`Self::open`] takes it. Returns false if it is no
-    /// copy. The statement holds for these files only: a later copy of them is refused again.
+    /// Fails if the files are a copy.
+    pub(crate) fn check_original(&self) -> Result<(), Error> {
+        let evidence = self.log.as_ref().and_then(|log| log.evidence);
+        evidence.map_or(Ok(()), |evidence| Err(Error::Copied { directory: self.directory.clone(), evidence }))
+    }
+
+    /// Fails if the files or a peer have proved that the directory lacks data that its node once had.
+    pub(crate) fn check_not_outdated(&self) -> Result<(), Error> {
+        if self.log.as_ref().is_some_and(|log| log.evidence == Some(wal::CopyEvidence::OlderContents)) {
+            return self.check_original();
+        }
+        rollback::History::read(self).map(drop)
+    }
+
+    /// States that a copy of a data directory is current, so that [`Self::open`] takes it. The statement holds for
+    /// these files only: a later copy of them is refused again, and so is the original if it is still at its path.
     ///
     /// A copy is current if its node had stopped before the copy was made, and has not run since. Call this from a
     /// command that an operator runs on purpose, and never because `open` has failed: a node that starts from an old
     /// copy can undo acknowledged writes.
     ///
     /// # Errors
-    /// Those of [`Self::open`], but [`Error::Copied`] only if the files prove that they are not current. It also fails
-    /// if the disk fails or is full.
-    pub fn accept_copy(directory: &Path, options: wal::Options) -> Result<bool, Error> {
-        match Self::open(directory, options.clone()) {
-            Err(Error::Copied { evidence, .. }) if evidence != wal::CopyEvidence::OlderContents => {}
-            opened => return opened.map(|_| false),
-        }
-        let (mut wal, ..) = Wal::open_with(directory, options, IfCopied::Open, &mut |_| {})?;
-        wal.accept_copy()?;
-        Ok(true)
+    /// Those of [`Wal::accept_copy`] and [`Self::open`], but [`Error::Copied`] only if the files prove that they are
+    /// not current. It fails with [`Error::Outdated`] if a peer has proved that.
+    pub fn accept_copy(directory: &Path, options: wal::Options) -> Result<Acceptance, Error> {
+        let storage = Self::read(directory, options)?;
+        storage.check_not_outdated()?;
+        Ok(storage.log.map_or(Ok(Acceptance::NoCopy), Verified::accept_copy)?)
     }
 
-    /// Fails unless a directory has a checkpoint. It does not open the log, which would create one.
+    /// Fails unless a directory has a checkpoint. It does not lock the directory, which would create it.
     fn check_used(directory: &Path, options: &wal::Options) -> Result<(), Error> {
         match Contents::of(directory, options)? {
             Contents::Checkpoint => Ok(()),
@@ -156,14 +168,7 @@ impl Storage {
     /// checkpoints, so the service must compact its own log.
     pub fn volatile(node: NodeId) -> Self {
         let identity = Identity { node, ..Identity::default() };
-        Self {
-            identity,
-            directory: PathBuf::new(),
-            checkpoint: None,
-            first_frame: None,
-            wal: None,
-            sizes: Sizes::default(),
-        }
+        Self { identity, directory: PathBuf::new(), checkpoint: None, log: None, sizes: Sizes::default() }
     }
 
     /// Returns its owner.
@@ -196,19 +201,39 @@ impl Storage {
     }
 
     /// Reads and decodes the records of each frame after the checkpoint.
-    pub(super) fn read_frames<R: Part>(&self) -> Result<Vec<Vec<R>>, Error> {
+    pub(super) fn read_frames<R: Part>(&mut self) -> Result<Vec<Vec<R>>, Error> {
         let mut frames = Vec::new();
-        if let Some((wal, start)) = self.wal.as_ref().zip(self.first_frame) {
-            wal.read_again(start, &mut |frame| frames.push(self.decode(frame)))?;
+        if let Some(log) = &mut self.log {
+            log.read_again(&mut |frame| frames.push(decode(frame)))?;
         }
-        frames.into_iter().collect()
+        frames.into_iter().collect::<Result<_, _>>().map_err(|error| self.foreign(&error))
     }
 
-    pub(super) fn decode<T: DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, Error> {
-        decode(bytes).map_err(|error| Error::Format {
-            directory: self.directory.clone(),
-            problem: format!("the log is of another service: {error}"),
-        })
+    /// Returns the value in a file beside the log, if that exists.
+    pub(super) fn read_side_file<T: DeserializeOwned>(&self, file: SideFile) -> Result<Option<T>, Error> {
+        let Some(log) = &self.log else { return Ok(None) };
+        log.read_side_file(file)?.map(|data| self.decode(&data)).transpose()
+    }
+
+    pub(super) fn is_volatile(&self) -> bool {
+        self.log.is_none()
+    }
+
+    /// Makes the contents durable, and returns the log for writing. It is the first step that changes files.
+    pub(super) fn repair(&mut self) -> Result<Option<Wal>, Error> {
+        let Some(log) = self.log.take() else { return Ok(None) };
+        if log.torn_bytes > 0 {
+            tracing::warn!(bytes = log.torn_bytes, "discarded an incomplete write at the end of the log");
+        }
+        Ok(Some(log.repair()?))
+    }
+
+    fn decode<T: DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, Error> {
+        decode(bytes).map_err(|error| self.foreign(&error))
+    }
+
+    fn foreign(&self, error: &io::Error) -> Error {
+        Error::Format { directory: self.directory.clone(), problem: format!("the log is of another service: {error}") }
     }
 }
 

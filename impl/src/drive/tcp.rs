@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -81,6 +81,8 @@ pub(super) struct Heard {
     pub(super) at: Instant,
     pub(super) address: String,
     pub(super) ping: Ping,
+    /// A value that lives as long as the connection on which the ping has arrived.
+    pub(super) connection: Weak<()>,
 }
 
 /// A frame between peers.
@@ -186,13 +188,13 @@ impl<S: Service> Tcp<S> {
         let dropped = metrics::counter!("proofmark_dropped_messages_total");
         Self { shared, links: BTreeMap::new(), tasks, dropped, shared_sightings_at: Instant::now(), refusal }
     }
-}
 
-impl<S: Service> Tcp<S> {
     /// Passes the node's sightings on to its peers, if that is due.
     fn share_sightings(&mut self) {
-        let is_due = self.shared_sightings_at.elapsed() >= SIGHTINGS_INTERVAL;
-        let Some(guard) = self.shared.admission.rollback.as_ref().filter(|_| is_due) else { return };
+        let Some(guard) = &self.shared.admission.rollback else { return };
+        if self.shared_sightings_at.elapsed() < SIGHTINGS_INTERVAL {
+            return;
+        }
         self.shared_sightings_at = Instant::now();
         for (peer, link) in self.links.iter().filter(|(_, link)| link.has_compared.load(Ordering::SeqCst)) {
             let _ = link.queue.try_send(Frame::Sightings(guard.sightings_and_own(*peer)));
@@ -295,6 +297,16 @@ impl<S: Service> Network<S> for Tcp<S> {
 }
 
 impl Shared {
+    /// Fails if a peer still sends pings on another connection. A clone of a running node would otherwise begin a later
+    /// run, which stops the original, and would lack what that has acknowledged meanwhile.
+    pub(super) fn check_not_running(&self, peer: NodeId) -> Result<(), String> {
+        let is_running = |heard: &Heard| heard.connection.strong_count() > 0 && heard.at.elapsed() < DOWN;
+        if self.heard.lock().get(&peer).is_some_and(is_running) {
+            return Err(format!("node {peer} is connected already; if two processes have this ID, stop the later one"));
+        }
+        Ok(())
+    }
+
     /// Checks the incarnation of a peer. A node that has applied no entry yet fits any.
     pub(super) fn check_incarnation(&self, peer: NodeId, incarnation: Option<u64>) -> Result<(), String> {
         if self.incarnation.get().zip(incarnation).is_none_or(|(own, other)| *own == other) {
@@ -365,7 +377,9 @@ async fn connect(
     hello.credentials = Some(Box::new(shared.admission.credentials(to).await?));
     let (mut wire, welcome) = hello.connect(address, shared.options.tls.as_ref()).await?;
     let version = shared.versions.connect(to, wire.schema.take().as_deref())?;
-    if let Some(guard) = shared.admission.rollback.as_ref().filter(|_| welcome.version >= SIGHTINGS_VERSION) {
+    if let Some(guard) = &shared.admission.rollback
+        && welcome.version >= SIGHTINGS_VERSION
+    {
         guard.compare(to, &mut wire).await?;
         // Messages from before this step have no stamp, so the introduction must come after it.
         has_compared.store(true, Ordering::SeqCst);

@@ -7,6 +7,7 @@
 use super::wire::{encode, invalid};
 use super::{Error, Storage};
 use crate::replicated::{Schema, Service};
+use crate::wal::{SideFile, Wal};
 use parking_lot::Mutex;
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
@@ -70,10 +71,12 @@ impl<'a> NewSchema<'a> {
     pub(super) fn compare(schema: Option<&'a Schema>, storage: &Storage) -> Result<Option<Self>, Error> {
         let Some(schema) = schema else { return Ok(None) };
         schema.validate().map_err(|problem| refuse(storage, problem))?;
-        let Some(wal) = &storage.wal else { return Ok(None) };
-        let Some(stored) = wal.read_schema()? else { return Ok(Some(Self { schema, replaces: false })) };
-
-        let stored = storage.decode::<Schema>(&stored)?;
+        if storage.is_volatile() {
+            return Ok(None);
+        }
+        let Some(stored) = storage.read_side_file::<Schema>(SideFile::Schema)? else {
+            return Ok(Some(Self { schema, replaces: false }));
+        };
         let explain = |error| refuse(storage, format!("the directory has other types than this program: {error}"));
         schema.check(&stored).map_err(explain)?;
         Ok((stored != *schema).then_some(Self { schema, replaces: true }))
@@ -104,10 +107,10 @@ impl<'a> NewSchema<'a> {
     }
 
     /// Stores the schema, before the node writes any record with it.
-    pub(super) fn store(self, storage: &Storage) -> Result<(), Error> {
+    pub(super) fn store(self, wal: &Wal) -> Result<(), Error> {
         let mut data = Vec::new();
         encode(self.schema, &mut data);
-        match storage.wal.as_ref().map(|wal| wal.write_schema(&data)) {
+        match wal.side_writer(SideFile::Schema).write(&data) {
             // A node must be able to start on a full disk, since only a checkpoint can free its log.
             Some(Err(error)) if error.is_full() && !self.replaces => {
                 tracing::warn!("the types of the state machine are not stored until the next start: {error}");

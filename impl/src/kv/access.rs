@@ -182,6 +182,7 @@ impl Holder<'_> {
             | Request::Status
             | Request::Shards
             | Request::MemberList
+            | Request::Lineage
             | Request::ClientUrls { .. } => Ok(()),
             _ => Err("administer the cluster".to_owned()),
         }

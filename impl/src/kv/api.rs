@@ -135,6 +135,8 @@ pub enum Request {
     },
     /// Execute a request for a role that may write only some keys. Nodes make these requests from those of clients.
     Restricted(RestrictedRequest),
+    /// Return the cluster's [lineage](service::Issuer::lineage).
+    Lineage,
 }
 
 /// The answer to a request.
@@ -182,6 +184,8 @@ pub enum Response {
     Shards(Box<ShardsResponse>),
     /// Answers `Scan`.
     Scan(ScanResponse),
+    /// Answers `Lineage`.
+    Lineage(Option<u64>),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -492,7 +496,8 @@ impl Request {
             | Self::ClientUrls { .. }
             | Self::Shards
             | Self::Scan(_)
-            | Self::RangeAt { .. } => false,
+            | Self::RangeAt { .. }
+            | Self::Lineage => false,
             _ => true,
         }
     }

@@ -12,6 +12,7 @@ use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
 pub(super) use load::Selection;
 use proofmark_core::Time;
+use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io::{self, BufRead, Read};
@@ -84,7 +85,9 @@ impl Backup {
         }
         store.history = History::after(store.revision());
         if version > VERSION_WITHOUT_LOCKS {
-            store.tail.locks = Locks::restore(postcard::from_bytes(rest).map_err(|_| damaged())?);
+            let (locks, rest) = postcard::take_from_bytes(rest).map_err(|_| damaged())?;
+            store.tail.locks = Locks::restore(locks);
+            store.tail.lineage = take_if_present(rest)?.0;
         }
         Ok(Self {
             selection: Selection::All,
@@ -275,6 +278,14 @@ fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
     }
 }
 
+/// Decodes a field that earlier files lack, and that earlier programs ignore. Also returns the bytes after it.
+fn take_if_present<T: DeserializeOwned + Default>(bytes: &[u8]) -> Result<(T, &[u8]), String> {
+    if bytes.is_empty() {
+        return Ok((T::default(), bytes));
+    }
+    postcard::take_from_bytes(bytes).map_err(|_| DAMAGED.to_owned())
+}
+
 const MAGIC: &[u8; 8] = b"PMKVSNAP";
 /// Files of this version are only read. They end after the leases.
 const VERSION_WITHOUT_LOCKS: u8 = 1;
@@ -327,7 +338,8 @@ mod tests {
     fn the_parts_are_the_file_of_the_first_request_although_some_are_repeated() {
         for (seed, (keys, part_bytes)) in (0..).zip([(0, 1), (50, 1), (50, 7), (2_000, 999), (20_000, 1 << 20)]) {
             let (mut rng, mut store, now) = (Rng::with_seed(seed), store(keys), Time::default());
-            let contents = (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save());
+            let contents =
+                (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save(), store.lineage());
             let mut expected = postcard::to_allocvec(&contents).unwrap();
             expected.extend(crc32fast::hash(&expected).to_le_bytes());
 

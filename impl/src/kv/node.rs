@@ -76,6 +76,8 @@ pub struct Node<L> {
     inherited_index: Option<u64>,
     /// The time since 1970 at which the node's own time began, or zero if its driver has not told it.
     epoch: Duration,
+    /// The time after a restore in which it grants no lock, or zero if its driver has not told it.
+    restore_lock_delay: Duration,
     planted: Planted<Bug>,
     planted_in_locks: Planted<service::Bug>,
 }
@@ -280,6 +282,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             master_settled: Time::default(),
             inherited_index: None,
             epoch: Duration::ZERO,
+            restore_lock_delay: Duration::ZERO,
             planted: config.planted,
             planted_in_locks: config.planted_in_locks,
         };
@@ -313,6 +316,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
             _ if self.store().tail.awaits_floor => self.refuse_before_floor(id),
+            Request::Lock(service::Request::Acquire(..)) if self.leads && self.awaits_old_holders(now) => {
+                Reply::Busy { id }
+            }
             _ => {
                 mutate!(self, AckBeforeQuorum => id = self.acknowledge_early(id, &call.request, effects));
                 mutate!(self, GrantsBeforeQuorum => id = self.grant_early(id, &call.request, effects));

@@ -1,17 +1,37 @@
 //! A snapshot from the data directories of stopped nodes, for a cluster that has lost a quorum for good.
 
-mod read_only;
-
 use super::serve::shards_in;
 use super::shards::{SalvageReport, Survivors};
 use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
-use crate::drive::{Identity, Storage};
+use crate::drive::{self, Identity, Storage};
 use crate::wal;
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
-use read_only::ReadOnly;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+
+/// The result of [`salvage`].
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Salvaged {
+    /// The contents of the snapshot file.
+    pub file: Vec<u8>,
+    /// For a store with shards, the account of what the file may lack.
+    pub report: Option<SalvageReport>,
+    /// The directories that are copies, and may be old. They count for no majority.
+    pub copies: Vec<PathBuf>,
+    /// The directories that are known to lack data that their nodes once had. They count for no majority.
+    pub outdated: Vec<PathBuf>,
+}
+
+/// The caller's knowledge of the directories that are copies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Copies {
+    /// They may be old backups.
+    #[default]
+    MayBeOld,
+    /// Each was made after its node had stopped for the last time.
+    AreCurrent,
+}
 
 /// Returns the contents of a snapshot file with every entry in a node's log, committed or not. It lacks acknowledged
 /// writes that had not reached this node. With Multi-Paxos, the log ends at its first gap.
@@ -22,10 +42,11 @@ use std::sync::Arc;
 /// # Errors
 /// If a directory is in use, damaged or not that of a node, if the nodes are of different clusters, or if there are
 /// several of a store without shards.
-pub fn salvage(paths: &[PathBuf]) -> Result<(Vec<u8>, Option<SalvageReport>), ServeError> {
+pub fn salvage(paths: &[PathBuf], copies: Copies) -> Result<Salvaged, ServeError> {
     let directories: Vec<_> = paths.iter().flat_map(|path| node_directories(path)).collect();
     let (first, others) = directories.split_first().ok_or(ServeError::Settings("no directory is given".to_owned()))?;
-    let storage = open(first)?;
+    let mut salvaged = Salvaged { file: Vec::new(), report: None, copies: Vec::new(), outdated: Vec::new() };
+    let storage = salvaged.read(first, copies)?;
     let expected = storage.identity().clone();
     let Some(shards) = shards_in(&expected.protocol) else {
         if !others.is_empty() {
@@ -35,21 +56,38 @@ pub fn salvage(paths: &[PathBuf]) -> Result<(Vec<u8>, Option<SalvageReport>), Se
                 first.display()
             )));
         }
-        return Ok((salvage_without_shards(storage, first)?, None));
+        return Ok(Salvaged { file: salvage_without_shards(storage, first)?, ..salvaged });
     };
     let mut survivors = Survivors::new(shards);
-    let mut add = |storage: Storage, directory: &Path| {
+    let mut first_storage = Some(storage);
+    for directory in &directories {
+        let storage = first_storage.take().map_or_else(|| salvaged.read(directory, copies), Ok)?;
         let identity = storage.identity().clone();
         check_cluster((directory, &identity), (first, &expected))?;
-        let added = survivors.add(&identity, storage.into_records()?);
-        added.map_err(|problem| ServeError::Settings(format!("{}: {problem}", directory.display())))
-    };
-    add(storage, first)?;
-    for directory in others {
-        add(open(directory)?, directory)?;
+        let may_be_old = salvaged.copies.contains(directory) || salvaged.outdated.contains(directory);
+        let added = survivors.add(&identity, storage.into_records()?, may_be_old);
+        added.map_err(|problem| ServeError::Settings(format!("{}: {problem}", directory.display())))?;
     }
     let (file, report) = survivors.finish().map_err(ServeError::Settings)?;
-    Ok((file, Some(report)))
+    Ok(Salvaged { file, report: Some(report), ..salvaged })
+}
+
+impl Salvaged {
+    /// Locks and reads the directory of a node without changing it, and notes whether it is current.
+    fn read(&mut self, directory: &Path, copies: Copies) -> Result<Storage, ServeError> {
+        let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
+        if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
+            return Err(ServeError::Settings(format!("{no_data}: it has no log")));
+        }
+        let storage = Storage::read(directory, wal::Options::default())?;
+        // Damage to the small file with a peer's proof must not keep the data from being saved.
+        if let Err(drive::Error::Copied { .. } | drive::Error::Outdated { .. }) = storage.check_not_outdated() {
+            self.outdated.push(directory.to_owned());
+        } else if copies == Copies::MayBeOld && storage.check_original().is_err() {
+            self.copies.push(directory.to_owned());
+        }
+        Ok(storage)
+    }
 }
 
 /// Returns the directories `node-ID` in a path that have a log, or else the path itself.
@@ -68,15 +106,6 @@ fn node_directories(path: &Path) -> Vec<PathBuf> {
 
 fn has_log(directory: &Path) -> std::io::Result<bool> {
     Ok(directory.read_dir()?.flatten().any(|file| file.path().extension().is_some_and(|extension| extension == "wal")))
-}
-
-/// Locks and reads the directory of a node, without changing it.
-fn open(directory: &Path) -> Result<Storage, ServeError> {
-    let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
-    if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
-        return Err(ServeError::Settings(format!("{no_data}: it has no log")));
-    }
-    Ok(Storage::open(directory, wal::Options { file_system: Arc::new(ReadOnly), ..wal::Options::default() })?)
 }
 
 fn check_cluster(one: (&Path, &Identity), other: (&Path, &Identity)) -> Result<(), ServeError> {

@@ -16,7 +16,8 @@ use super::{
     Roles, check_address, members, shards,
 };
 use crate::drive::host::{self, Listener};
-use crate::drive::{self, Answer, ClusterId, Driver, Identity, Observer, Storage, Tcp, TcpOptions};
+use crate::drive::{self, Answer, ClusterId, Driver, Identity, Observer, RoleUse, Storage, Tcp, TcpOptions};
+use crate::locks::client as lock_client;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::replicated::{self, Service};
@@ -50,6 +51,9 @@ pub struct ServeOptions {
     /// The ID of the cluster that [`initialize`] founds, which must be the same for all founders. Without one, they
     /// derive it from their addresses, their protocol and their snapshot.
     pub new_cluster: Option<ClusterId>,
+    /// The time after a restore in which no lock is granted, so that the leases of the old cluster's holders end. The
+    /// default is their default lease, 10 seconds, and the leader's setting counts.
+    pub restore_lock_delay: Duration,
     /// The consensus protocol. Without one, it is that of the data directory, or Raft for a new node.
     pub protocol: Option<Protocol>,
     /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
@@ -63,6 +67,9 @@ pub struct ServeOptions {
     pub network: TcpOptions,
     /// The rights of clients, which need TLS. Without roles, each client may do everything.
     pub roles: Option<Roles>,
+    /// Whether the node may run without roles, although it or a peer has had them. By default it then stops with
+    /// [`drive::Error::LacksRoles`].
+    pub roles_insecure: bool,
     /// The settings of the driver.
     pub driver: drive::Options,
     /// An observer of the node, if it runs Raft.
@@ -177,9 +184,14 @@ async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
     let identity = storage.identity().clone();
     let (config, address) = (configure(&options, &identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
+    options.driver.roles = match options.roles {
+        Some(_) => RoleUse::Given,
+        None if options.roles_insecure => RoleUse::Waived,
+        None => RoleUse::Absent,
+    };
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
-    driver.node.set_epoch(restore::wall_clock());
+    driver.node.set_times(restore::wall_clock(), options.restore_lock_delay);
     tracing::info!("recovered the data in {}", options.directory.display());
     let (client, handle) = (options.client(), driver.handle());
     let call_node = move |call: Call| -> Boxed<Answer<Outcome>> {
@@ -207,12 +219,14 @@ impl ServeOptions {
             listen: None,
             start: Start::New,
             new_cluster: None,
+            restore_lock_delay: lock_client::Options::default().lease,
             protocol: None,
             election_timeout: Duration::from_secs(1),
             probe_period: None,
             limits: Limits::default(),
             network: TcpOptions::new(addresses),
             roles: None,
+            roles_insecure: false,
             driver: drive::Options::default(),
             raft_observer: None,
             paxos_observer: None,

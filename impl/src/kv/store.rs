@@ -183,6 +183,12 @@ impl Store {
         &self.tail.locks
     }
 
+    /// Returns the number that a new cluster shares with all that are restored from it: its incarnation. It is unknown
+    /// after the restore of a snapshot file that has none.
+    pub(super) fn lineage(&self) -> Option<u64> {
+        if self.locks().is_restored() { self.tail.lineage } else { self.tail.incarnation }
+    }
+
     /// Does a part of the work that large deletions have left. A node calls this with each tick.
     pub(super) fn tick(&mut self) {
         self.purge(8 * self.step_keys.0);
@@ -257,6 +263,7 @@ impl Store {
             }
             Request::LeaseList => Response::LeaseList(self.leases.ids()?),
             Request::ClientUrls { .. } => Response::ClientUrls(self.tail.urls.clone()),
+            Request::Lineage => Response::Lineage(self.lineage()),
             // The node completes these four answers, and answers the other requests itself.
             Request::LeaseTimeToLive(id) => Response::LeaseTimeToLive(self.leases.get(*id)?),
             Request::LeaseDetails { id, keys } => Response::LeaseDetails(self.leases.details(*id, *keys)?),

@@ -6,7 +6,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The state of the cluster apart from its keys, leases and members. The store of a shard has only the last field.
+/// The state of the cluster apart from its keys, leases and members. The store of a shard has only
+/// `awaits_revision_floor`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Tail {
     pub(super) incarnation: Option<u64>,
@@ -20,6 +21,8 @@ pub(super) struct Tail {
     /// Whether the store is restored, and no leader has set the floor of its revisions yet. A store that release
     /// `f92a1dbb` or an earlier one has restored gets no such floor, since its log must give the same revisions again.
     pub(super) awaits_revision_floor: bool,
+    /// The lineage in the snapshot file from which the store is restored.
+    pub(super) lineage: Option<u64>,
 }
 
 /// The order of the variants is part of the format of snapshots.
@@ -36,17 +39,22 @@ enum Encoded<L, U> {
     AwaitsFloor(Option<u64>, L, U, bool),
     /// The flag is `awaits_floor`. Programs that would not skip the revisions cannot read this, so they cannot diverge.
     AwaitsRevisionFloor(Option<u64>, L, U, bool),
+    /// These are all fields, in their order.
+    WithLineage(Option<u64>, L, U, bool, bool, u64),
 }
 
-/// Saved counterexamples compare states by this text, so it has the last field only while that is set.
+/// Saved counterexamples compare states by this text, so it has the last two fields only while they are set.
 impl fmt::Debug for Tail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor } = self;
+        let Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor, lineage } = self;
         let mut fields = f.debug_struct("Tail");
         fields.field("incarnation", incarnation).field("locks", locks).field("urls", urls);
         fields.field("awaits_floor", awaits_floor);
         if *awaits_revision_floor {
             fields.field("awaits_revision_floor", awaits_revision_floor);
+        }
+        if let Some(lineage) = lineage {
+            fields.field("lineage", lineage);
         }
         fields.finish()
     }
@@ -54,7 +62,10 @@ impl fmt::Debug for Tail {
 
 impl Serialize for Tail {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let encoded = if self.awaits_revision_floor {
+        let encoded = if let Some(lineage) = self.lineage {
+            let Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor, .. } = self;
+            Encoded::WithLineage(*incarnation, locks, urls, *awaits_floor, *awaits_revision_floor, lineage)
+        } else if self.awaits_revision_floor {
             Encoded::AwaitsRevisionFloor(self.incarnation, &self.locks, &self.urls, self.awaits_floor)
         } else if self.awaits_floor {
             Encoded::AwaitsFloor(self.incarnation, &self.locks, &self.urls, true)
@@ -75,10 +86,13 @@ impl<'de> Deserialize<'de> for Tail {
             Encoded::WithLocks(incarnation, locks) => Self { incarnation, locks, ..Self::default() },
             Encoded::Whole(incarnation, locks, urls) => Self { incarnation, locks, urls, ..Self::default() },
             Encoded::AwaitsFloor(incarnation, locks, urls, _) => {
-                Self { incarnation, locks, urls, awaits_floor: true, awaits_revision_floor: false }
+                Self { incarnation, locks, urls, awaits_floor: true, ..Self::default() }
             }
             Encoded::AwaitsRevisionFloor(incarnation, locks, urls, awaits_floor) => {
-                Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor: true }
+                Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor: true, lineage: None }
+            }
+            Encoded::WithLineage(incarnation, locks, urls, awaits_floor, awaits_revision_floor, lineage) => {
+                Self { incarnation, locks, urls, awaits_floor, awaits_revision_floor, lineage: Some(lineage) }
             }
         })
     }

@@ -20,11 +20,11 @@ mod clock;
 mod guard;
 mod keeper;
 
-pub use super::service::{Holders, Mode, Status, View};
+pub use super::service::{Holders, Issuer, Mode, Status, View};
 pub use guard::Guard;
 
 use super::service::{Acquire, Bug, HANDLES, Request, Response, Session};
-use crate::drive::{ClusterId, host};
+use crate::drive::host;
 use crate::{Planted, kv};
 use keeper::Keeper;
 use std::hash::{BuildHasher, RandomState};
@@ -148,6 +148,9 @@ impl Client {
         let start = Instant::now();
         match self.acquire(Acquire { waits: false, ..acquire.clone() }).await {
             Err(Error::Taken) => {}
+            // A cluster that renews the lease can still be too busy for this request, as after a restore.
+            Err(Error::Cluster(kv::ClientError::Unavailable(_)))
+                if self.status() == Status::Held && start.elapsed() < limit => {}
             result => return result,
         }
         timeout(limit.saturating_sub(start.elapsed()), self.acquire(acquire)).await.map_err(|_| {
@@ -163,10 +166,9 @@ impl Client {
         self.keeper.status()
     }
 
-    /// Returns the cluster that has the session.
-    #[expect(clippy::missing_panics_doc, reason = "a node has opened the session")]
-    pub fn cluster_id(&self) -> ClusterId {
-        self.keeper.cluster.cluster_id().expect("a node has answered")
+    /// Asks the cluster for its identity, which a [fence](super::fence::Fence::for_lock) records.
+    pub async fn issuer(&self) -> Result<Issuer> {
+        Ok(self.keeper.cluster.issuer().await?)
     }
 
     /// Returns a watcher of a lock.

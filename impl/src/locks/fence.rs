@@ -7,7 +7,7 @@
 //! of its 8 little-endian bytes in 8 hex digits, and a line feed. An empty file counts as missing.
 //!
 //! A fence that [knows its lock](Fence::for_lock) has a second file, whose name ends in `.owner`. It contains
-//! `proofmark-fence-owner-1`, a space, the cluster's ID in 8 hex digits, a space, the lock's name, and a line feed.
+//! `proofmark-fence-owner-1`, a space, the [`Issuer`] as text, a space, the lock's name, and a line feed.
 //!
 //! ```
 //! use proofmark_impl::locks::fence::{Fence, FenceError};
@@ -30,7 +30,7 @@
 
 mod owner;
 
-use super::service::{Bug, RESTORE_SKIP};
+use super::service::{Bug, Issuer};
 use crate::Planted;
 use owner::Owner;
 use std::fs::{File, Metadata};
@@ -82,16 +82,16 @@ pub enum FenceError {
     Missing(PathBuf),
     /// The fence is used with another lock or cluster. It was not changed.
     #[error(
-        "{path} is the fence of lock {lock:?} of cluster {cluster:08x}; \
-         use that lock and cluster, or stop its holders and delete the file"
+        "{path} is the fence of lock {lock:?} of cluster {issuer}; \
+         use that lock and that cluster or a restore of it, or stop its holders and delete the file"
     )]
     OtherLock {
         /// The file of the fence.
         path: PathBuf,
         /// The name of its lock.
         lock: String,
-        /// The ID of that lock's cluster.
-        cluster: u32,
+        /// That lock's cluster.
+        issuer: Issuer,
     },
     /// The file cannot be read or written.
     #[error("{0}: {1}")]
@@ -104,12 +104,11 @@ impl Fence {
         Self { path: path.into(), owner: None }
     }
 
-    /// Returns the same fence for the holders of a lock in the cluster with this ID. The first one that enters records
-    /// both, and from then on other locks and clusters are refused. A restored cluster takes over with a greater
-    /// sequencer.
+    /// Returns the same fence for the holders of a lock in a cluster. The first one that enters records both. From then
+    /// on, other locks are refused, and so are other clusters, except restores of the same one.
     #[must_use]
-    pub fn for_lock(self, name: &str, cluster: u32) -> Self {
-        Self { owner: Some(Owner { lock: name.to_owned(), cluster }), ..self }
+    pub fn for_lock(self, name: &str, issuer: Issuer) -> Self {
+        Self { owner: Some(Owner { lock: name.to_owned(), issuer }), ..self }
     }
 
     /// Waits until nobody is inside, and admits a sequencer unless it is stale. It is durable before this returns.
@@ -146,14 +145,14 @@ impl Fence {
         // The owner of an earlier fence in this place does not count.
         let recorded = if is_new || self.owner.is_none() { None } else { Owner::read(&self.path)? };
         if let (Some(owner), Some(recorded)) = (&self.owner, &recorded)
-            && !owner.may_follow(recorded, sequencer > greatest && sequencer > RESTORE_SKIP)
+            && !owner.may_follow(recorded, sequencer, greatest)
         {
-            let Owner { lock, cluster } = recorded.clone();
-            return Err(FenceError::OtherLock { path: self.path.clone(), lock, cluster });
+            let Owner { lock, issuer } = recorded.clone();
+            return Err(FenceError::OtherLock { path: self.path.clone(), lock, issuer });
         }
         Mark::new(greatest).admit(sequencer)?;
 
-        if is_new || self.owner != recorded {
+        if is_new || self.owner.as_ref().is_some_and(|owner| owner.adds_to(recorded.as_ref())) {
             Owner::record(self.owner.as_ref(), &self.path)?;
             sync_directory(&self.path).map_err(failed)?;
         }

@@ -13,6 +13,7 @@
 mod api;
 mod bug;
 mod countdowns;
+mod issuer;
 mod journal;
 mod lock;
 mod master;
@@ -22,6 +23,7 @@ mod state;
 pub use api::*;
 pub use bug::Bug;
 pub use countdowns::Subject;
+pub use issuer::Issuer;
 pub use lock::Party;
 pub use master::Master;
 pub use session::{Phase, Session, Status};

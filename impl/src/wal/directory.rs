@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name, Position, Progress};
+use super::format::{FILE_HEADER_BYTES, FileHeader, HeaderError, Name, Position, Progress, SideFile};
 use super::mark::Marking;
 use super::pool::Pool;
 use super::{Bug, CopyEvidence, Damage, Error, File, FileId, FileSystem, Lock, Options};
@@ -26,7 +26,7 @@ pub(super) struct Directory {
     pub marking: Mutex<Marking>,
     /// End of the durable frames.
     pub synced: Arc<AtomicU64>,
-    path: PathBuf,
+    pub path: PathBuf,
     poison: OnceLock<Error>,
     /// Serializes directory syncs, so that one thread cannot unknowingly retry the failed sync of another.
     syncing: Mutex<()>,
@@ -37,12 +37,17 @@ pub(super) struct Directory {
 pub(crate) type Body<'a> = dyn Fn(&mut dyn Write) -> io::Result<()> + 'a;
 
 impl Directory {
+    /// Locks a directory. It changes nothing, unless it must create the directory.
     pub(super) fn open(path: &Path, options: Options) -> Result<Self, Error> {
         let Options { file_system, segment_bytes, planted } = options;
         let failed =
             |operation, cause| Error::Io { operation, path: path.into(), offset: None, cause: Arc::new(cause) };
-        file_system.create_directory(path).map_err(|cause| failed("create", cause))?;
-        let lock = file_system.lock(path).map_err(|cause| match cause.kind() {
+        let mut lock = file_system.lock(path);
+        if lock.as_ref().is_err_and(|cause| cause.kind() == ErrorKind::NotFound) {
+            file_system.create_directory(path).map_err(|cause| failed("create", cause))?;
+            lock = file_system.lock(path);
+        }
+        let lock = lock.map_err(|cause| match cause.kind() {
             ErrorKind::WouldBlock => Error::Locked { path: path.into() },
             _ => failed("lock", cause),
         })?;
@@ -62,6 +67,11 @@ impl Directory {
         })
     }
 
+    /// Makes the directory's own name durable, which an earlier process may have failed to do.
+    pub(super) fn make_durable(&self) -> Result<(), Error> {
+        self.file_system.create_directory(&self.path).map_err(|cause| self.poison("create", &self.path, None, cause))
+    }
+
     pub(super) fn path(&self, name: Name) -> PathBuf {
         self.path.join(name.to_string())
     }
@@ -78,6 +88,10 @@ impl Directory {
     pub(super) fn identify(&self, name: Option<Name>) -> Result<Option<FileId>, Error> {
         let path = name.map_or_else(|| self.path.clone(), |name| self.path(name));
         self.file_system.identify(&path).map_err(|cause| self.poison("identify", &path, None, cause))
+    }
+
+    pub(super) fn has_identity(&self) -> Result<bool, Error> {
+        Ok(self.identify(None)?.is_some_and(|identity| identity != FileId::default()))
     }
 
     /// Lists the log's own files.
@@ -103,24 +117,27 @@ impl Directory {
         }
     }
 
-    /// Returns the verified data of a file that [`Self::write_small`] has written.
-    pub(super) fn read_small(&self, name: Name) -> Result<Vec<u8>, Error> {
-        let (header, mut data) = self.read(name)?;
+    /// Returns the verified data of a side file, if that exists.
+    pub(super) fn read_side_file(&self, file: SideFile) -> Result<Option<Vec<u8>>, Error> {
+        let (header, mut data) = match self.read(Name::Side(file)) {
+            Err(Error::Missing { .. }) => return Ok(None),
+            result => result?,
+        };
         data.drain(..FILE_HEADER_BYTES);
         if crc32fast::hash(&data) != header.data_checksum {
-            return Err(self.corrupt(name, FILE_HEADER_BYTES, Damage::Checksum));
+            return Err(self.corrupt(Name::Side(file), FILE_HEADER_BYTES, Damage::Checksum));
         }
-        Ok(data)
+        Ok(Some(data))
     }
 
-    /// Creates or replaces a file that has data and a checksum, but no position.
-    pub(super) fn write_small(&self, name: Name, data: &[u8]) -> Result<(), Error> {
+    /// Creates or replaces a side file, which has data and a checksum, but no position.
+    pub(super) fn write_side_file(&self, file: SideFile, data: &[u8]) -> Result<(), Error> {
         let header = FileHeader {
             data_checksum: crc32fast::hash(data),
             file_bytes: FILE_HEADER_BYTES + data.len(),
             start: Position { segment: 0, salt: 0, offset: 0 },
         };
-        self.create(name, &header, &|out| out.write_all(data)).map(drop)
+        self.create(Name::Side(file), &header, &|out| out.write_all(data)).map(drop)
     }
 
     /// Creates an empty file durably.

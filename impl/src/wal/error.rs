@@ -48,13 +48,21 @@ pub enum Error {
     /// The files are a copy, so they may lack frames that were synced.
     #[error(
         "{path} is a copy ({evidence}), so it may lack synced frames; open the original, or call `Wal::accept_copy` \
-         after `Wal::open_even_if_copied` if the copy is current"
+         if the copy is current"
     )]
     Copied {
         /// Directory of the log.
         path: PathBuf,
         /// Reason why it counts as a copy.
         evidence: CopyEvidence,
+    },
+    /// A copy is not current, because its original has later data.
+    #[error("{path} is not current, since its original, {original}, has later data; use that, or copy it again")]
+    BehindOriginal {
+        /// Directory of the copy.
+        path: PathBuf,
+        /// Directory of the original.
+        original: PathBuf,
     },
     /// A file has an intact header of another format version.
     #[error("{path} has format version {version}, but this program reads {VERSION}; use the release that wrote it")]

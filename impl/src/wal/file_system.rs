@@ -157,11 +157,11 @@ impl FileSystem for Disk {
         let mut options = fs::File::options();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        Ok(Box::new(DiskFile(options.write(true).create(true).truncate(true).open(path)?)))
+        Ok(Box::new(DiskFile::new(options.write(true).create(true).truncate(true).open(path)?)?))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(DiskFile(fs::File::options().write(true).open(path)?)))
+        Ok(Box::new(DiskFile::new(fs::File::options().write(true).open(path)?)?))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -178,12 +178,22 @@ impl FileSystem for Disk {
 }
 
 #[derive(Debug)]
-struct DiskFile(fs::File);
+struct DiskFile {
+    file: fs::File,
+    /// Whether the file system counts the names of this file. Some report none for every file.
+    counts_names: bool,
+}
+
+impl DiskFile {
+    fn new(file: fs::File) -> io::Result<Self> {
+        Ok(Self { counts_names: has_name(&file.metadata()?), file })
+    }
+}
 
 impl File for DiskFile {
     #[cfg(unix)]
     fn write(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        std::os::unix::fs::FileExt::write_all_at(&self.0, bytes, offset)
+        std::os::unix::fs::FileExt::write_all_at(&self.file, bytes, offset)
     }
 
     #[cfg(not(unix))]
@@ -192,21 +202,34 @@ impl File for DiskFile {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.0.sync_data()
+        self.file.sync_data()?;
+        // The sync of a deleted file succeeds, although no later process can read it.
+        if self.counts_names && !has_name(&self.file.metadata()?) {
+            return Err(io::Error::new(ErrorKind::NotFound, "the file was deleted or replaced while it was in use"));
+        }
+        Ok(())
     }
 
     /// Freeing gigabytes at once can delay the syncs of other files for seconds, above all if the blocks are discarded.
     #[cfg(unix)]
     fn close_deleted(self: Box<Self>) {
-        use std::os::unix::fs::MetadataExt;
-
         // A file with another name may be someone's backup.
         let bytes =
-            self.0.metadata().ok().filter(|metadata| metadata.nlink() == 0).map_or(0, |metadata| metadata.len());
+            self.file.metadata().ok().filter(|metadata| !has_name(metadata)).map_or(0, |metadata| metadata.len());
         let mut lengths = (1..bytes.div_ceil(FREE_STEP_BYTES)).rev().map(|steps| steps * FREE_STEP_BYTES);
         // After an error, closing frees the rest.
-        let _ = lengths.try_for_each(|length| self.0.set_len(length).and_then(|()| self.0.sync_data()));
+        let _ = lengths.try_for_each(|length| self.file.set_len(length).and_then(|()| self.file.sync_data()));
     }
+}
+
+#[cfg(unix)]
+fn has_name(metadata: &fs::Metadata) -> bool {
+    std::os::unix::fs::MetadataExt::nlink(metadata) > 0
+}
+
+#[cfg(not(unix))]
+fn has_name(_: &fs::Metadata) -> bool {
+    true
 }
 
 #[derive(Debug)]

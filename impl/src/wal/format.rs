@@ -11,17 +11,21 @@ pub(super) enum Name {
     /// An obsolete segment in the pool, with its former number.
     Free(u64),
     Snapshot,
-    Peers,
-    Progress,
-    Origin,
-    Schema,
+    Side(SideFile),
     Mark(Mark),
     TemporarySegment,
     TemporarySnapshot,
-    TemporaryPeers,
-    TemporaryProgress,
-    TemporaryOrigin,
-    TemporarySchema,
+    TemporarySide(SideFile),
+}
+
+/// A small file beside the log, which is replaced whole. All but `Origin` belong to the driver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SideFile {
+    Origin,
+    Peers,
+    Progress,
+    Roles,
+    Schema,
 }
 
 /// The name of the empty file that records how far the log has come.
@@ -35,6 +39,13 @@ pub(super) struct Mark {
     pub end: Progress,
 }
 
+/// The start of the frames after a log's snapshot, and their end. Neither ever falls.
+#[derive(Clone, Copy)]
+pub(super) struct Extent {
+    pub start: Progress,
+    pub end: Progress,
+}
+
 /// A position as one number that grows with the log: the segment in the upper 32 bits, and the offset in the lower.
 pub(crate) type Progress = u64;
 
@@ -44,8 +55,8 @@ impl Name {
         let segment = text.strip_suffix(".wal").and_then(|number| number.parse().ok()).map(Self::Segment);
         let free = text.strip_suffix(".wal.free").and_then(|number| number.parse().ok()).map(Self::Free);
         let mark = text.strip_suffix(".mark").and_then(Mark::parse).map(Self::Mark);
-        let fixed = [Self::Snapshot, Self::Peers, Self::Progress, Self::Origin, Self::Schema];
-        let others = fixed.into_iter().chain(fixed.map(Self::temporary)).chain([Self::TemporarySegment]);
+        let fixed = SideFile::ALL.into_iter().map(Self::Side).chain([Self::Snapshot]);
+        let others = fixed.flat_map(|name| [name, name.temporary()]).chain([Self::TemporarySegment]);
         segment.into_iter().chain(free).chain(mark).chain(others).find(|name| name.to_string() == text)
     }
 
@@ -68,10 +79,7 @@ impl Name {
             Self::Segment(_) | Self::TemporarySegment => Self::TemporarySegment,
             Self::Free(_) | Self::Mark(_) => self,
             Self::Snapshot | Self::TemporarySnapshot => Self::TemporarySnapshot,
-            Self::Peers | Self::TemporaryPeers => Self::TemporaryPeers,
-            Self::Progress | Self::TemporaryProgress => Self::TemporaryProgress,
-            Self::Origin | Self::TemporaryOrigin => Self::TemporaryOrigin,
-            Self::Schema | Self::TemporarySchema => Self::TemporarySchema,
+            Self::Side(file) | Self::TemporarySide(file) => Self::TemporarySide(file),
         }
     }
 
@@ -79,16 +87,37 @@ impl Name {
         match self {
             Self::Segment(_) | Self::Free(_) | Self::TemporarySegment => *b"PMWALSEG",
             Self::Snapshot | Self::TemporarySnapshot => *b"PMWALSNP",
-            Self::Peers | Self::TemporaryPeers => *b"PMWALPRS",
-            Self::Progress | Self::TemporaryProgress => *b"PMWALPRG",
-            Self::Origin | Self::TemporaryOrigin => *b"PMWALORG",
-            Self::Schema | Self::TemporarySchema => *b"PMWALSCH",
+            Self::Side(file) | Self::TemporarySide(file) => *file.name_and_magic().1,
             Self::Mark(_) => unreachable!("a mark is empty"),
         }
     }
 }
 
+impl Extent {
+    pub(super) fn is_ahead_of(self, other: Self) -> bool {
+        self.start > other.start || self.end > other.end
+    }
+}
+
+impl SideFile {
+    const ALL: [Self; 5] = [Self::Origin, Self::Peers, Self::Progress, Self::Roles, Self::Schema];
+
+    fn name_and_magic(self) -> (&'static str, &'static [u8; 8]) {
+        match self {
+            Self::Origin => ("origin.wal", b"PMWALORG"),
+            Self::Peers => ("peers.wal", b"PMWALPRS"),
+            Self::Progress => ("progress.wal", b"PMWALPRG"),
+            Self::Roles => ("roles.wal", b"PMWALROL"),
+            Self::Schema => ("schema.wal", b"PMWALSCH"),
+        }
+    }
+}
+
 impl Mark {
+    pub(super) fn extent(self) -> Extent {
+        Extent { start: self.start, end: self.end }
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let mut numbers = text.split('-').map(|number| u64::from_str_radix(number, 16).ok());
         Some(Self { opens: numbers.next()??, start: numbers.next()??, end: numbers.next()?? })
@@ -103,14 +132,8 @@ impl fmt::Display for Name {
             Self::Snapshot => f.write_str("snapshot.wal"),
             Self::TemporarySegment => f.write_str("segment.wal.tmp"),
             Self::TemporarySnapshot => f.write_str("snapshot.wal.tmp"),
-            Self::Peers => f.write_str("peers.wal"),
-            Self::TemporaryPeers => f.write_str("peers.wal.tmp"),
-            Self::Progress => f.write_str("progress.wal"),
-            Self::TemporaryProgress => f.write_str("progress.wal.tmp"),
-            Self::Origin => f.write_str("origin.wal"),
-            Self::TemporaryOrigin => f.write_str("origin.wal.tmp"),
-            Self::Schema => f.write_str("schema.wal"),
-            Self::TemporarySchema => f.write_str("schema.wal.tmp"),
+            Self::Side(file) => f.write_str(file.name_and_magic().0),
+            Self::TemporarySide(file) => write!(f, "{}.tmp", file.name_and_magic().0),
             Self::Mark(Mark { opens, start, end }) => write!(f, "{opens:x}-{start:x}-{end:x}.mark"),
         }
     }

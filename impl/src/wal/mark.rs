@@ -12,23 +12,22 @@
 
 use std::fmt;
 
-use bytes::{Buf, BufMut};
-
+use super::Error;
 use super::directory::Directory;
-use super::format::{Mark, Name, Progress};
-use super::{Error, FileId};
+use super::format::{Extent, Mark, Name, Progress, SideFile};
+use super::origin::{Acceptance, Origin, Original};
 
 /// The reason why the files of a log count as a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CopyEvidence {
-    /// The directory is not the one in which the log was written.
+    /// The directory is not the one in which the log was last written, or a copy has taken its place.
     OtherDirectory,
     /// The directory is the same, but files have been restored into it.
     RestoredFiles,
     /// The log ends before a position that it has reached, or has an earlier snapshot than it had.
     OlderContents,
-    /// The mark is missing, or `origin.wal` is damaged.
+    /// The mark or `origin.wal` is missing or damaged.
     MissingMark,
 }
 
@@ -40,54 +39,31 @@ pub(super) enum Marking {
     Unmarked,
     /// The mark has this name.
     Original(Mark),
-    /// The mark stays as it was found, so that the next recovery finds the same evidence.
-    Copy(CopyEvidence),
+    /// The log is a copy. Its mark stays as it was found, so that the next recovery finds the same evidence.
+    Copy,
 }
 
-/// The contents of `origin.wal`.
-struct Origin {
-    directory: FileId,
-    mark: FileId,
-}
-
-/// Returns the evidence that a log with this snapshot and this end is a copy. Changes nothing.
-pub(super) fn examine(
-    directory: &Directory,
-    names: &[Name],
-    start: Progress,
-    end: Progress,
-) -> Result<Option<CopyEvidence>, Error> {
-    if !names.contains(&Name::Origin) {
+/// Returns the evidence that a log with this extent is a copy. Changes nothing.
+pub(super) fn examine(directory: &Directory, names: &[Name], extent: Extent) -> Result<Option<CopyEvidence>, Error> {
+    let Some(identity) = directory.identify(None)? else { return Ok(None) };
+    let marks: Vec<_> = names.iter().filter_map(|name| name.mark()).collect();
+    // A crash can leave a new mark without `origin.wal`, but not one that was renamed at a later start.
+    if !names.contains(&ORIGIN) && marks.iter().all(|mark| mark.opens == 1) {
         return Ok(None);
     }
-    let Some(identity) = directory.identify(None)? else { return Ok(None) };
-    let origin = match directory.read_small(Name::Origin) {
-        Ok(data) => Origin::decode(&data),
-        Err(Error::Corrupt { .. }) => None,
-        Err(error) => return Err(error),
-    };
-    let Some(origin) = origin else { return Ok(Some(CopyEvidence::MissingMark)) };
+    if marks.iter().any(|mark| mark.extent().is_ahead_of(extent)) {
+        return Ok(Some(CopyEvidence::OlderContents));
+    }
+    let Some(origin) = Origin::read(directory)? else { return Ok(Some(CopyEvidence::MissingMark)) };
     if identity.differs_from(origin.directory) {
         return Ok(Some(CopyEvidence::OtherDirectory));
     }
-
-    let mut evidence = Some(CopyEvidence::MissingMark);
-    for mark in names.iter().filter_map(|name| name.mark()) {
+    for &mark in &marks {
         if directory.identify(Some(Name::Mark(mark)))?.is_some_and(|identity| identity.differs_from(origin.mark)) {
             return Ok(Some(CopyEvidence::RestoredFiles));
         }
-        if start < mark.start || end < mark.end {
-            return Ok(Some(CopyEvidence::OlderContents));
-        }
-        evidence = None;
     }
-    Ok(evidence)
-}
-
-/// Returns whether a log has no `origin.wal`, although its file system can have one.
-#[cfg(feature = "coordinator")]
-pub(super) fn is_missing(directory: &Directory, names: &[Name]) -> Result<bool, Error> {
-    Ok(!names.contains(&Name::Origin) && directory.identify(None)?.is_some())
+    Ok(marks.is_empty().then_some(CopyEvidence::MissingMark))
 }
 
 /// Renames the mark of a repaired log that is no copy, or gives the log one if there is space.
@@ -95,19 +71,24 @@ pub(super) fn resume(directory: &Directory, start: Progress) -> Result<(), Error
     if directory.identify(None)?.is_none() {
         return Ok(());
     }
-    let names = directory.list()?;
-    let latest = names.iter().filter_map(|name| name.mark()).max().filter(|_| names.contains(&Name::Origin));
-    let Some(latest) = latest else { return ignore_full(create(directory, start)) };
+    let latest = directory.list()?.iter().filter_map(|name| name.mark()).max();
+    let Some((origin, latest)) = Origin::read(directory)?.zip(latest) else {
+        return ignore_full(create(directory, start, None).map(drop));
+    };
 
     // A power loss that keeps only the later of two renames leaves two names.
     directory.remove(|name| name.mark().is_some_and(|mark| mark != latest))?;
     let mut marking = directory.marking.lock();
     *marking = Marking::Original(latest);
-    rename(directory, &mut marking, |_| Mark { opens: latest.opens + 1, start, end: directory.synced() })
+    rename(directory, &mut marking, |_| Mark { opens: latest.opens + 1, start, end: directory.synced() })?;
+
+    let path = Origin::path_of(directory);
+    if origin.path == path { Ok(()) } else { ignore_full(Origin { path, ..origin }.write(directory)) }
 }
 
-/// Makes the files of a repaired log the original, with a new mark. Replacing `origin.wal` is the step that counts.
-pub(super) fn create(directory: &Directory, start: Progress) -> Result<(), Error> {
+/// Makes the files of a repaired log the original, with a new mark. Replacing `origin.wal` is the step that counts. The
+/// former original is retired before that, so a crash never leaves two.
+pub(super) fn create(directory: &Directory, start: Progress, former: Option<Original>) -> Result<Acceptance, Error> {
     let mut marking = directory.marking.lock();
     let mark = Mark { opens: 1, start, end: directory.synced() };
     directory.remove(|name| name.mark().is_some())?;
@@ -116,10 +97,12 @@ pub(super) fn create(directory: &Directory, start: Progress) -> Result<(), Error
     let origin = Origin {
         directory: directory.identify(None)?.unwrap_or_default(),
         mark: directory.identify(Some(Name::Mark(mark)))?.unwrap_or_default(),
+        path: Origin::path_of(directory),
     };
-    directory.write_small(Name::Origin, &origin.encode())?;
+    let acceptance = former.map_or(Acceptance::OriginalNotReached, |former| former.retire(&origin));
+    origin.write(directory)?;
     *marking = Marking::Original(mark);
-    Ok(())
+    Ok(acceptance)
 }
 
 /// Moves the mark to the end of the synced frames, and to the start of a durable snapshot if there is a new one.
@@ -145,32 +128,15 @@ fn ignore_full(result: Result<(), Error>) -> Result<(), Error> {
     }
 }
 
-impl Origin {
-    fn encode(&self) -> Vec<u8> {
-        let mut out = Vec::with_capacity(ORIGIN_BYTES);
-        for FileId { inode, birth_nanos } in [self.directory, self.mark] {
-            out.put_u64_le(inode);
-            out.put_u64_le(birth_nanos);
-        }
-        out
-    }
-
-    fn decode(data: &[u8]) -> Option<Self> {
-        let mut fields = data.get(..ORIGIN_BYTES)?;
-        let mut next = || FileId { inode: fields.get_u64_le(), birth_nanos: fields.get_u64_le() };
-        Some(Self { directory: next(), mark: next() })
-    }
-}
-
 impl fmt::Display for CopyEvidence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::OtherDirectory => "the log was written in another directory",
+            Self::OtherDirectory => "the log was last written in another directory",
             Self::RestoredFiles => "files have been restored into the directory",
             Self::OlderContents => "the log lacks data that it had earlier",
-            Self::MissingMark => "the file *.mark is missing, or origin.wal is damaged",
+            Self::MissingMark => "the file *.mark or origin.wal is missing or damaged",
         })
     }
 }
 
-const ORIGIN_BYTES: usize = 32;
+pub(super) const ORIGIN: Name = Name::Side(SideFile::Origin);

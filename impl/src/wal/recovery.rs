@@ -1,109 +1,173 @@
 //! Recovery: reads and verifies the whole log, and only then repairs it.
 
 use std::borrow::Cow;
+use std::path::Path;
+use std::sync::Arc;
 
 use bytes::Buf;
 
 use super::directory::Directory;
 use super::format::{
-    FILE_HEADER_BYTES, FIRST_SEGMENT, FRAME_HEADER_BYTES, Frame, Name, Position, SEAL_BYTES, SECTOR_BYTES,
+    Extent, FILE_HEADER_BYTES, FIRST_SEGMENT, FRAME_HEADER_BYTES, Frame, Name, Position, SEAL_BYTES, SECTOR_BYTES,
 };
 use super::mark::{self, Marking};
+use super::origin::Original;
 use super::segment::Segment;
+use super::spare::Spare;
 use super::stale::{self, SectorTable};
-use super::{Bug, Damage, Error, Recovered, snapshot};
+use super::{Acceptance, Bug, CopyEvidence, Damage, Error, Options, Wal, snapshot};
 
-/// A log that is verified and repaired.
-pub(super) struct Repaired {
+/// A log that is locked, read and verified. No file has changed yet, so its owner can still refuse it without a trace.
+/// Its contents are known to be durable only after [`Self::repair`].
+pub(crate) struct Verified {
+    pub(super) directory: Arc<Directory>,
+    /// `None` if the directory has no log yet.
+    segments: Option<Segments>,
+    pub snapshot: Option<Vec<u8>>,
+    /// Length of the torn tail, up to its last nonzero byte.
+    pub torn_bytes: u64,
+    /// Reason why the files count as a copy.
+    pub evidence: Option<CopyEvidence>,
+}
+
+/// The segments that a repair writes to.
+struct Segments {
     /// Position of the first frame after the snapshot.
-    pub start: Position,
-    /// Segment to append to.
-    pub tail: Segment,
-    pub spare: Option<Segment>,
-    /// Contents without the frames.
-    pub recovered: Recovered,
+    start: Position,
+    /// The segment before the tail, unless a snapshot covers it.
+    sealed: Option<Reader>,
+    tail: Reader,
+    spare: Option<Reader>,
 }
 
-/// The treatment of files that are a copy.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum IfCopied {
-    Refuse,
-    Open,
-    /// Opens a copy, and also takes a log without `origin.wal` for one, since a backup may have left that file out.
-    #[cfg(feature = "coordinator")]
-    OpenAndSuspectUnmarked,
-}
+impl Verified {
+    /// Locks and reads a directory, and passes the payload of each frame to `take`.
+    pub(crate) fn read(path: &Path, options: Options, take: &mut dyn FnMut(&[u8])) -> Result<Self, Error> {
+        let directory = Arc::new(Directory::open(path, options)?);
+        let names = directory.list()?;
+        let last = names.iter().filter_map(|name| name.segment()).max();
+        let (start, snapshot) =
+            names.contains(&Name::Snapshot).then(|| snapshot::read(&directory)).transpose()?.unzip();
+        let mut tail = match (start, last) {
+            (Some(start), _) => Reader::open_at(&directory, start)?,
+            (None, None) if !names.contains(&mark::ORIGIN) => {
+                return Ok(Self { directory, segments: None, snapshot, torn_bytes: 0, evidence: None });
+            }
+            (None, _) => Reader::open(&directory, FIRST_SEGMENT)?,
+        };
+        let start = tail.at;
 
-/// Recovers the log, and passes the payload of each frame to `take`.
-pub(super) fn recover(
-    directory: &Directory,
-    if_copied: IfCopied,
-    take: &mut dyn FnMut(&[u8]),
-) -> Result<Repaired, Error> {
-    let names = directory.list()?;
-    let last = names.iter().filter_map(|name| name.segment()).max();
-    let (start, snapshot) = names.contains(&Name::Snapshot).then(|| snapshot::read(directory)).transpose()?.unzip();
-    let reader = match (start, last) {
-        (Some(start), _) => Reader::open_at(directory, start)?,
-        (None, None) if !names.contains(&Name::Origin) => {
-            let tail = Segment::create(directory, FIRST_SEGMENT, 0)?;
-            directory.set_synced(tail.end());
-            mark::resume(directory, tail.end().progress())?;
-            return Ok(Repaired { start: tail.end(), tail, spare: None, recovered: Recovered::default() });
+        let mut sealed = None;
+        while let Some(next) = tail.read_frames(take) {
+            sealed = Some(std::mem::replace(&mut tail, Reader::open_at(&directory, next)?));
         }
-        (None, _) => Reader::open(directory, FIRST_SEGMENT)?,
-    };
-    let start = reader.at;
+        tail.clear_stale();
+        let torn_bytes = tail.verify_torn_tail()? as u64;
+        let spare = tail.verify_spare(last.unwrap_or(start.segment))?;
+        let segments = Segments { start, sealed, tail, spare };
+        let evidence = mark::examine(&directory, &names, segments.extent())?;
+        Ok(Self { directory, segments: Some(segments), snapshot, torn_bytes, evidence })
+    }
 
-    let (sealed, mut tail) = reader.read_segments(take)?;
-    tail.clear_stale();
-    let torn_bytes = tail.verify_torn_tail()? as u64;
-    let spare = tail.verify_spare(last.unwrap_or(start.segment))?;
-    let evidence = mark::examine(directory, &names, start.progress(), tail.at.progress())?;
+    /// Returns `None` if the directory has no log yet.
+    pub(super) fn extent(&self) -> Option<Extent> {
+        self.segments.as_ref().map(Segments::extent)
+    }
+
+    /// Fails if the files are a copy.
+    pub(crate) fn check_original(&self) -> Result<(), Error> {
+        self.evidence.map_or(Ok(()), |evidence| Err(self.directory.copied(evidence)))
+    }
+
+    /// Returns whether there is a log without `origin.wal`, although its file system can have one.
     #[cfg(feature = "coordinator")]
-    let evidence = match if_copied {
-        IfCopied::OpenAndSuspectUnmarked if mark::is_missing(directory, &names)? => {
-            Some(mark::CopyEvidence::MissingMark)
+    pub(crate) fn is_unmarked(&self) -> Result<bool, Error> {
+        let can_have_mark = self.segments.is_some() && self.directory.identify(None)?.is_some();
+        Ok(can_have_mark && !self.directory.list()?.contains(&mark::ORIGIN))
+    }
+
+    /// Does the same as [`Wal::notices_copies`].
+    #[cfg(feature = "coordinator")]
+    pub(crate) fn notices_copies(&self) -> Result<bool, Error> {
+        self.directory.has_identity()
+    }
+
+    /// Passes the payloads to `take` again. The last two segments come from memory: their ends may not be durable, and
+    /// the system can drop such pages after a failed sync.
+    #[cfg(feature = "drive")]
+    pub(crate) fn read_again(&mut self, take: &mut dyn FnMut(&[u8])) -> Result<(), Error> {
+        let Some(Segments { start, sealed, tail, .. }) = &mut self.segments else { return Ok(()) };
+        let mut next = *start;
+        while next.segment < sealed.as_ref().unwrap_or(tail).at.segment {
+            let mut reader = Reader::open_at(&self.directory, next)?;
+            next = reader.read_frames(take).ok_or_else(|| reader.corrupt(Damage::Checksum))?;
         }
-        _ => evidence,
-    };
-    if let Some(evidence) = evidence.filter(|_| if_copied == IfCopied::Refuse) {
-        return Err(directory.copied(evidence));
+        for reader in sealed.iter_mut().chain([tail]) {
+            reader.at = next;
+            next = reader.read_frames(take).unwrap_or(next);
+        }
+        Ok(())
     }
 
-    // The previous process may have died between a rename and the directory sync.
-    directory.sync()?;
-    // A seal is known to be durable only if a frame follows it.
-    if let Some(sealed) = sealed.filter(|_| tail.at.offset == FILE_HEADER_BYTES) {
-        sealed.repair()?;
-    }
-    let tail = tail.repair()?;
-    let spare = spare.map(|spare| spare.open_for_writing()).transpose()?;
-    directory.remove(Name::is_temporary)?;
-    directory.remove_segments_before(start.segment)?;
+    /// Makes the contents durable, or creates the log. A copy stays a copy.
+    pub(crate) fn repair(self) -> Result<Wal, Error> {
+        let Self { directory, segments, evidence, .. } = self;
+        directory.make_durable()?;
+        let (start, tail, spare) = if let Some(segments) = segments {
+            segments.repair(&directory)?
+        } else {
+            let tail = Segment::create(&directory, FIRST_SEGMENT, 0)?;
+            (tail.end(), tail, None)
+        };
 
-    directory.set_synced(tail.end());
-    match evidence {
-        Some(evidence) => *directory.marking.lock() = Marking::Copy(evidence),
-        None => mark::resume(directory, start.progress())?,
+        directory.set_synced(tail.end());
+        if evidence.is_some() {
+            *directory.marking.lock() = Marking::Copy;
+        } else {
+            mark::resume(&directory, start.progress())?;
+        }
+        let spare = Spare::new(Arc::clone(&directory), tail.end().segment + 1, spare)?;
+        Ok(Wal { directory, tail, spare, start })
     }
-    Ok(Repaired { start, tail, spare, recovered: Recovered { snapshot, frames: Vec::new(), torn_bytes } })
+
+    /// Makes a copy the original, unless the files prove that it is not current.
+    pub(crate) fn accept_copy(self) -> Result<Acceptance, Error> {
+        let Some((evidence, extent)) = self.evidence.zip(self.extent()) else { return Ok(Acceptance::NoCopy) };
+        if evidence == CopyEvidence::OlderContents {
+            return Err(self.directory.copied(evidence));
+        }
+        let original = Original::find(&self.directory, extent)?;
+        self.repair()?.become_original(original)
+    }
 }
 
-/// Reads the frames of a repaired log again. They must end at `end`, as they did during recovery.
-#[cfg(feature = "drive")]
-pub(super) fn read_again(
-    directory: &Directory,
-    (start, end): (Position, Position),
-    take: &mut dyn FnMut(&[u8]),
-) -> Result<(), Error> {
-    let (_, tail) = Reader::open_at(directory, start)?.read_segments(take)?;
-    if tail.at == end { Ok(()) } else { Err(tail.corrupt(Damage::Checksum)) }
+impl Segments {
+    fn extent(&self) -> Extent {
+        Extent { start: self.start.progress(), end: self.tail.at.progress() }
+    }
+
+    /// Returns the start of the frames, the segment to append to, and the spare.
+    fn repair(self, directory: &Directory) -> Result<(Position, Segment, Option<Segment>), Error> {
+        let Self { start, sealed, tail, spare } = self;
+        // The previous process may have died between a rename and the directory sync.
+        directory.sync()?;
+        // A seal is known to be durable only if a frame follows it.
+        if let Some(sealed) = sealed
+            && tail.at.offset == FILE_HEADER_BYTES
+        {
+            sealed.repair()?;
+        }
+        let tail = tail.repair()?;
+        let spare = spare.map(|spare| spare.open_for_writing()).transpose()?;
+        directory.remove(Name::is_temporary)?;
+        directory.remove_segments_before(start.segment)?;
+        Ok((start, tail, spare))
+    }
 }
 
 /// A cursor over the contents of a segment.
-struct Reader<'a> {
-    directory: &'a Directory,
+struct Reader {
+    directory: Arc<Directory>,
     /// Contents of the file without the sector table.
     bytes: Vec<u8>,
     /// Sector table, if the segment is a reused one.
@@ -114,8 +178,8 @@ struct Reader<'a> {
     durable: usize,
 }
 
-impl<'a> Reader<'a> {
-    fn open(directory: &'a Directory, number: u64) -> Result<Self, Error> {
+impl Reader {
+    fn open(directory: &Arc<Directory>, number: u64) -> Result<Self, Error> {
         let name = Name::Segment(number);
         let (header, mut bytes) = directory.read(name)?;
         let table = (header.data_checksum != 0).then(|| SectorTable::split_off(&mut bytes));
@@ -129,26 +193,16 @@ impl<'a> Reader<'a> {
             return Err(directory.corrupt(name, 0, Damage::WrongSegment));
         }
         directory.pool.set_reusable(number, bytes.len() == directory.segment_bytes);
-        Ok(Self { directory, bytes, table, at: header.start, durable: FILE_HEADER_BYTES })
+        Ok(Self { directory: Arc::clone(directory), bytes, table, at: header.start, durable: FILE_HEADER_BYTES })
     }
 
     /// Follows a reference from a snapshot or a seal.
-    fn open_at(directory: &'a Directory, at: Position) -> Result<Self, Error> {
+    fn open_at(directory: &Arc<Directory>, at: Position) -> Result<Self, Error> {
         let reader = Self::open(directory, at.segment)?;
         if reader.at.salt != at.salt || !(FILE_HEADER_BYTES..=reader.bytes.len() - SEAL_BYTES).contains(&at.offset) {
             return Err(directory.corrupt(Name::Segment(at.segment), 0, Damage::WrongSegment));
         }
         Ok(Self { at, durable: at.offset, ..reader })
-    }
-
-    /// Reads all valid frames from here on. Returns the last sealed segment, if there is one, and the unsealed one.
-    fn read_segments(mut self, take: &mut dyn FnMut(&[u8])) -> Result<(Option<Self>, Self), Error> {
-        let mut sealed = None;
-        while let Some(next) = self.read_frames(take) {
-            let next = Self::open_at(self.directory, next)?;
-            sealed = Some(std::mem::replace(&mut self, next));
-        }
-        Ok((sealed, self))
     }
 
     /// Reads payloads up to the first invalid frame. Returns the start of the next segment if this one is sealed.
@@ -202,7 +256,7 @@ impl<'a> Reader<'a> {
         if last <= self.at.segment {
             return Ok(None);
         }
-        let mut spare = Self::open(self.directory, self.at.segment + 1)?;
+        let mut spare = Self::open(&self.directory, self.at.segment + 1)?;
         spare.clear_stale();
         if last > spare.at.segment || spare.remaining_frames().next().is_some() {
             Err(self.corrupt(Damage::Gap))
@@ -222,7 +276,7 @@ impl<'a> Reader<'a> {
         let mut from = self.durable;
         mutate!(self.directory, RecoveryTrustsCache => from = self.at.offset);
         let mut segment = self.open_for_writing()?;
-        segment.rewrite(self.directory, from, &self.bytes[from..])?;
+        segment.rewrite(&self.directory, from, &self.bytes[from..])?;
         Ok(segment)
     }
 
@@ -232,7 +286,7 @@ impl<'a> Reader<'a> {
     }
 
     fn open_for_writing(&self) -> Result<Segment, Error> {
-        Segment::open(self.directory, self.at, self.bytes.len(), self.table.is_some())
+        Segment::open(&self.directory, self.at, self.bytes.len(), self.table.is_some())
     }
 
     /// Returns the number of bytes from the cursor to the last nonzero byte.

@@ -1,6 +1,7 @@
 //! The fence in a file.
 
 use proofmark_impl::locks::fence::{Fence, FenceError, Stale};
+use proofmark_impl::locks::service::Issuer;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -8,6 +9,7 @@ use std::sync::Mutex;
 /// The format of version 1. Never change it to make a test pass.
 const FROZEN: &str = "proofmark-fence-1 00000000000000000007 6fe7d670\n";
 const FROZEN_OWNER: &str = include_str!("../../../tests/data/store/fence/report.fence.owner");
+const FROZEN_OWNER_WITH_LINEAGE: &str = include_str!("../../../tests/data/store/fence/lineage.fence.owner");
 
 #[test]
 fn the_greatest_sequencer_is_stored_and_admitted_again() {
@@ -39,6 +41,10 @@ fn a_damaged_file_admits_nobody_and_stays_as_it_is() {
     }
 }
 
+fn issuer(cluster: u32, lineage: Option<u64>) -> Issuer {
+    Issuer { cluster, lineage }
+}
+
 /// Returns the files of a directory with their contents.
 fn contents(directory: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
@@ -51,7 +57,7 @@ fn contents(directory: &Path) -> Vec<(PathBuf, Vec<u8>)> {
 fn a_lost_or_emptied_file_admits_nobody_until_a_holder_creates_it() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("fence");
-    let fence = Fence::new(&path).for_lock("report", 1);
+    let fence = Fence::new(&path).for_lock("report", issuer(1, None));
     for is_empty in [false, true] {
         drop(fence.enter_or_create(8).unwrap());
         if is_empty { fs::write(&path, "") } else { fs::remove_file(&path) }.unwrap();
@@ -85,10 +91,11 @@ fn a_caller_that_has_waited_for_a_deleted_file_meets_its_replacement() {
 }
 
 #[test]
-fn a_fence_belongs_to_the_first_lock_and_cluster_and_to_their_restores() {
+fn without_a_lineage_a_fence_belongs_to_the_first_lock_and_cluster_and_to_later_restores() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("fence");
-    let enter = |lock, cluster, sequencer| Fence::new(&path).for_lock(lock, cluster).enter(sequencer).map(drop);
+    let enter =
+        |lock, cluster, sequencer| Fence::new(&path).for_lock(lock, issuer(cluster, None)).enter(sequencer).map(drop);
     let is_other = |result| matches!(result, Err(FenceError::OtherLock { .. }));
     fs::write(&path, include_str!("../../../tests/data/store/fence/report.fence")).unwrap();
     assert!(matches!(enter("other", 2, 6), Err(FenceError::Stale(_))));
@@ -112,6 +119,33 @@ fn a_fence_belongs_to_the_first_lock_and_cluster_and_to_their_restores() {
     enter("b", 4, 1).unwrap();
 }
 
+#[test]
+fn with_a_lineage_a_fence_admits_exactly_the_restores_of_its_cluster() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fence");
+    let enter = |cluster, lineage, sequencer| {
+        Fence::new(&path).for_lock("a report", issuer(cluster, lineage)).enter_or_create(sequencer).map(drop)
+    };
+    enter(0xab, Some(0xcd), 7).unwrap();
+    let before = contents(directory.path());
+    assert_eq!(before[1].1, FROZEN_OWNER_WITH_LINEAGE.as_bytes());
+
+    // The first cluster was founded again with the same addresses, and the second is a restore of an unrelated one.
+    let restored = 1_800_000_000_000_000;
+    for (cluster, sequencer) in [(0xab, 8), (2, restored)] {
+        assert!(matches!(enter(cluster, Some(1), sequencer), Err(FenceError::OtherLock { .. })));
+    }
+    assert_eq!(contents(directory.path()), before);
+
+    drop(Fence::new(&path).enter(restored).unwrap());
+    enter(2, Some(0xcd), restored).unwrap();
+    assert!(matches!(enter(0xab, Some(0xcd), 8), Err(FenceError::Stale(_))));
+
+    // A node that does not know the lineage leaves it recorded.
+    enter(2, None, restored).unwrap();
+    assert!(matches!(enter(2, Some(1), restored), Err(FenceError::OtherLock { .. })));
+}
+
 #[cfg(unix)]
 #[test]
 fn every_user_of_a_fence_can_read_its_owner() {
@@ -122,7 +156,7 @@ fn every_user_of_a_fence_can_read_its_owner() {
     fs::write(&path, FROZEN).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
 
-    drop(Fence::new(&path).for_lock("report", 1).enter(7).unwrap());
+    drop(Fence::new(&path).for_lock("report", issuer(1, None)).enter(7).unwrap());
     assert_eq!(path.with_extension("owner").metadata().unwrap().permissions().mode() & 0o777, 0o660);
 }
 

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Command;
 
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
-use proofmark_impl::wal::{CopyEvidence, Disk, Error, FileSystem, Wal};
+use proofmark_impl::wal::{Acceptance, CopyEvidence, Disk, Error, FileSystem, Wal};
 
 use super::{open, options, segment, write_group};
 
@@ -27,6 +27,7 @@ fn careless_restores_are_refused_until_the_copy_is_accepted() {
         "cp -al log links; rm -r log; mv links log",
         "rm log/*.mark",
         "echo > log/origin.wal",
+        "rm log/origin.wal",
         replace,
         &replace_and_delete,
     ] {
@@ -43,17 +44,78 @@ fn careless_restores_are_refused_until_the_copy_is_accepted() {
         assert!(matches!(error, Error::Copied { .. }), "{restore}: {error}");
         assert!(contents(&log) == before, "{restore}: the refusal has changed the directory");
 
-        // Opening a copy does not accept it.
-        drop(Wal::open_even_if_copied(&log, options(Disk, 4096)).unwrap());
-        let (mut wal, _) = Wal::open_even_if_copied(&log, options(Disk, 4096)).unwrap();
-        assert!(wal.copy_evidence().is_some(), "{restore}");
-        wal.accept_copy().unwrap();
-        assert_eq!(wal.copy_evidence(), None);
-        drop(wal);
+        if let Error::Copied { evidence: CopyEvidence::OlderContents, .. } = error {
+            assert!(matches!(accept(&log), Err(Error::Copied { .. })), "{restore}: the log has accepted its own loss");
+            assert!(contents(&log) == before, "{restore}: the refusal has changed the directory");
+            continue;
+        }
+        assert_eq!(accept(&log).unwrap(), Acceptance::OriginalNotReached, "{restore}");
+        assert_eq!(accept(&log).unwrap(), Acceptance::NoCopy, "{restore}");
         assert_eq!(append(&log, b"last")[0], b"old");
 
         shell(root.path(), "cp -a log again");
         assert_eq!(evidence(&root.path().join("again")), Some(CopyEvidence::OtherDirectory), "{restore}");
+    }
+}
+
+#[test]
+fn an_accepted_copy_replaces_its_original_unless_that_proves_it_old() {
+    let root = tempfile::tempdir().unwrap();
+    let [first, original, copy, backup] = ["first", "original", "copy", "backup"].map(|name| root.path().join(name));
+    append(&first, b"old");
+    shell(root.path(), "mv first original");
+    append(&original, b"renamed");
+    let (mut crashed, _) = Wal::open(&original, options(Disk, 4096)).unwrap();
+    shell(root.path(), "cp -a original backup");
+    write_group(&mut crashed, &[b"new"]);
+    // While the directory has another name, dropping the log cannot move the mark.
+    shell(root.path(), "mv original aside");
+    drop(crashed);
+    shell(root.path(), "mv aside original; cp -a original copy");
+
+    let before = [&original, &copy, &backup].map(|directory| contents(directory));
+    assert!(matches!(accept(&backup), Err(Error::BehindOriginal { original: found, .. }) if found == original));
+    assert!([&original, &copy, &backup].map(|directory| contents(directory)) == before);
+    let running = Wal::open(&original, options(Disk, 4096)).unwrap();
+    assert!(matches!(accept(&copy), Err(Error::Locked { path }) if path == original));
+    drop(running);
+
+    // A move can be taken back, until the copy has been written to.
+    for (from, to) in [(&original, &copy), (&copy, &original), (&original, &copy)] {
+        assert_eq!(accept(to).unwrap(), Acceptance::ReplacesOriginal(from.clone()));
+        assert_eq!((evidence(from), evidence(to)), (Some(CopyEvidence::OtherDirectory), None));
+    }
+    assert_eq!(append(&copy, b"moved").len(), 3);
+    assert!(matches!(accept(&original), Err(Error::BehindOriginal { .. })));
+}
+
+#[test]
+fn a_copy_leaves_another_log_at_the_path_of_its_original_alone() {
+    let root = tempfile::tempdir().unwrap();
+    let log = root.path().join("log");
+    append(&log, b"first log");
+    shell(root.path(), "cp -a log copy; rm log/*; sleep 0.02");
+    append(&log, b"second log");
+    assert_eq!(accept(&root.path().join("copy")).unwrap(), Acceptance::OriginalNotReached);
+    assert_eq!(append(&log, b"next"), [b"second log"]);
+}
+
+#[test]
+fn no_sync_succeeds_after_the_segment_was_deleted_or_replaced() {
+    for (change, is_lost) in [
+        ("rm log/00000000000000000001.wal", true),
+        ("cp -a log backup; tar -cf - -C backup . | tar -xf - -C log", true),
+        ("cp -a log backup; cp -al log links; rm -r backup links", false),
+    ] {
+        let root = tempfile::tempdir().unwrap();
+        let (mut wal, _) = Wal::open(&root.path().join("log"), options(Disk, 4096)).unwrap();
+        write_group(&mut wal, &[b"durable"]);
+        shell(root.path(), change);
+        wal.append(b"next").unwrap();
+        match wal.sync() {
+            Ok(()) => assert!(!is_lost, "{change}"),
+            Err(error) => assert!(is_lost && error.to_string().contains("deleted or replaced"), "{change}: {error}"),
+        }
     }
 }
 
@@ -147,16 +209,15 @@ fn a_program_that_ignores_the_mark_can_use_the_log_in_between() {
 fn an_interrupted_acceptance_can_be_repeated() {
     let original = SimulatedDisk::new(0);
     write_group(&mut open(&original).unwrap().0, &[b"frame"]);
-    let open_copy = |disk: &SimulatedDisk| Wal::open_even_if_copied(Path::new("log"), options(disk.clone(), 4096));
+    let accept_on = |disk: &SimulatedDisk| Wal::accept_copy(Path::new("log"), options(disk.clone(), 4096));
     for point in 0.. {
         let disk = original.copy();
-        let (mut wal, _) = open_copy(&disk).unwrap();
-        disk.inject(disk.operations() + point, Fault::Crash);
-        let is_accepted = wal.accept_copy().is_ok();
+        disk.inject(point, Fault::Crash);
+        let is_accepted = accept_on(&disk).is_ok();
         for _ in 0..20 {
             let disk = disk.after_power_loss();
             if !is_accepted {
-                open_copy(&disk).unwrap().0.accept_copy().unwrap();
+                accept_on(&disk).unwrap();
             }
             assert_eq!(open(&disk.after_power_loss()).unwrap().1.frames, [b"frame"]);
         }
@@ -244,7 +305,14 @@ fn append(directory: &Path, payload: &[u8]) -> Vec<Vec<u8>> {
 }
 
 fn evidence(directory: &Path) -> Option<CopyEvidence> {
-    Wal::open_even_if_copied(directory, options(Disk, 4096)).unwrap().0.copy_evidence()
+    match Wal::open(directory, options(Disk, 4096)) {
+        Err(Error::Copied { evidence, .. }) => Some(evidence),
+        opened => opened.map(|_| None).unwrap(),
+    }
+}
+
+fn accept(directory: &Path) -> Result<Acceptance, Error> {
+    Wal::accept_copy(directory, options(Disk, 4096))
 }
 
 fn contents(directory: &Path) -> BTreeMap<OsString, (u64, i64, Vec<u8>)> {

@@ -3,16 +3,15 @@
 use crate::args::Connection;
 use crate::{Exit, Failure, Result, usage};
 use clap::Parser;
-use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::Client;
-use proofmark_impl::locks::client::Watcher;
+use proofmark_impl::locks::client::{Issuer, Watcher};
 use std::env;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 
 pub(crate) struct Holder {
     pub(crate) lock: String,
-    pub(crate) cluster: ClusterId,
+    pub(crate) issuer: Issuer,
     pub(crate) sequencer: u64,
 }
 
@@ -31,15 +30,15 @@ impl Holder {
         vec![
             (LOCK, self.lock.clone().into()),
             (SEQUENCER, self.sequencer.to_string().into()),
-            (CLUSTER, self.cluster.to_string().into()),
+            (CLUSTER, self.issuer.to_string().into()),
             (CONNECTION, OsString::from_vec(flags.expect("arguments have no zero bytes"))),
         ]
     }
 
     /// Returns the holder that the environment describes, if it has this sequencer.
     pub(super) fn with_sequencer(sequencer: u64) -> Option<Self> {
-        let cluster = ClusterId(u32::from_str_radix(&env::var(CLUSTER).ok()?, 16).ok()?);
-        let holder = Self { lock: env::var(LOCK).ok()?, cluster, sequencer: env::var(SEQUENCER).ok()?.parse().ok()? };
+        let issuer = env::var(CLUSTER).ok()?.parse().ok()?;
+        let holder = Self { lock: env::var(LOCK).ok()?, issuer, sequencer: env::var(SEQUENCER).ok()?.parse().ok()? };
         (holder.sequencer == sequencer).then_some(holder)
     }
 
@@ -54,7 +53,9 @@ impl Holder {
         let view = Watcher::new(client.clone(), &self.lock).next().await;
         let holders = view.map_err(|error| Failure(Exit::NoCluster, error.to_string()))?.holders;
         let has_sequencer = holders.is_some_and(|holders| holders.sequencer == self.sequencer);
-        Ok(has_sequencer && client.cluster_id() == Some(self.cluster))
+        let issuer = client.issuer().await?;
+        let is_same_lineage = issuer.lineage.zip(self.issuer.lineage).is_none_or(|(found, own)| found == own);
+        Ok(has_sequencer && issuer.cluster == self.issuer.cluster && is_same_lineage)
     }
 }
 

@@ -72,7 +72,7 @@ impl Listener {
         budget: &Budget,
     ) -> crate::Result<Self> {
         let tls = node.network.tls.clone();
-        if tls.is_none() && !address.ip().to_canonical().is_loopback() {
+        if tls.is_none() && !crate::serve::exposure::is_loopback(&address) {
             assert!(flags.http_insecure, "`serve` refuses this address without the flag");
             tracing::warn!("--http-insecure: anyone who can connect to {address} can read and change all keys");
         }

@@ -40,6 +40,6 @@ fn resolves_to_loopback(address: &str) -> bool {
     address.to_socket_addrs().is_ok_and(|mut addresses| addresses.all(|address| is_loopback(&address)))
 }
 
-fn is_loopback(address: &SocketAddr) -> bool {
+pub(crate) fn is_loopback(address: &SocketAddr) -> bool {
     address.ip().to_canonical().is_loopback()
 }

@@ -68,6 +68,8 @@ async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
     }
     assert_eq!(watch.prints("DELETE").await, "3\tPUT\ta\t-1\n6\tPUT\ta\t3\n7\tDELETE\ta\n");
     assert_eq!(shell.run_into_closed_pipe("kv get bytes").await, (Some(0), String::new()));
+    assert_has(&shell.run("kv delete '' --prefix", 2).await, "as after an unset variable");
+    assert_eq!(shell.kv("delete '' --prefix --all").await, "deleted 1 key, revision 8\n");
     let fails = shell.run_into_closed_pipe("kv txn --if 'value bytes = other' --then 'get a'").await;
     assert_eq!(fails, (Some(1), "a condition is false\n".to_owned()));
 }

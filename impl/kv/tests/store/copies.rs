@@ -26,7 +26,10 @@ async fn a_copy_starts_only_after_a_statement_that_holds_once() {
     let before = changes(&shell.directory.path().join("copy"));
     let refusal = shell.run(&serve("copy"), 2).await;
     assert!(refusal.contains("node-1 is a copy") && refusal.contains("with --copy-is-current"), "{refusal}");
-    shell.run("kv snapshot save saved --from copy/node-1", 0).await;
+    assert_has(&shell.run("kv snapshot save saved --from copy/node-1", 0).await, "warning: copy/node-1 is a copy");
+    for current in ["original --from data/node-1", "stated --from copy/node-1 --copy-is-current"] {
+        assert!(!shell.kv(&format!("snapshot save {current}")).await.contains("warning"));
+    }
     let mut in_environment = shell.start_after("export PROOFMARK_COPY_IS_CURRENT=true", &serve("copy"));
     assert_eq!(in_environment.exit().await, Some(2));
     assert_has(&in_environment.output(), "--copy-is-current once on the command line");
@@ -34,7 +37,8 @@ async fn a_copy_starts_only_after_a_statement_that_holds_once() {
 
     let state = |directory| format!("{} --copy-is-current", serve(directory));
     assert_has(&shell.run(&state("missing"), 2).await, "has no data");
-    assert_has(&shell.run(&state("copy"), 0).await, "is now the directory of node 1");
+    assert_has(&shell.run(&state("copy"), 0).await, "data/node-1 no longer starts");
+    assert_has(&shell.run(&serve("data"), 2).await, "is a copy");
     assert_has(&shell.run(&state("copy"), 0).await, "is no copy");
     run_script(&shell, "cp -a copy backup; mv copy renamed");
     let mut node = shell.start(&serve("renamed"));
@@ -42,8 +46,58 @@ async fn a_copy_starts_only_after_a_statement_that_holds_once() {
     node.stop(Signal::KILL).await;
 
     assert_has(&shell.run(&serve("backup"), 2).await, "is a copy");
-    run_script(&shell, "cp -a backup/node-1 renamed");
+    run_script(&shell, "cp -a renamed early");
+    let mut node = shell.start(&serve("renamed"));
+    shell.kv("put colour blue").await;
+    node.stop(Signal::TERM).await;
+    assert_has(&shell.run(&state("early"), 2).await, "renamed/node-1, has later data");
+
+    run_script(&shell, "cp -a renamed late; rm renamed/node-1/*; cp -a late/node-1 renamed");
     assert_has(&shell.run(&serve("renamed"), 2).await, "files have been restored into the directory");
+}
+
+#[tokio::test]
+async fn a_copy_makes_a_salvaged_shard_complete_only_after_the_statement() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let mut node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --shards 1"));
+    shell.kv("put colour green").await;
+    node.stop(Signal::KILL).await;
+    run_script(&shell, "cp -a proofmark-data copy");
+    assert_has(&shell.kv("snapshot save first --from copy").await, "may lack recent writes");
+    assert_has(&shell.kv("snapshot save second --from copy --copy-is-current").await, "0      complete");
+}
+
+#[tokio::test]
+async fn a_directory_that_does_not_fit_the_settings_stays_as_it_is() {
+    let (at, taken) = (address(), std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data");
+    let mut node = shell.start(&serve);
+    shell.kv("put colour green").await;
+    node.stop(Signal::KILL).await;
+
+    let before = changes(&shell.directory.path().join("data/node-1"));
+    let listen = format!("--listen {}", taken.local_addr().unwrap());
+    for (flags, code) in [("--protocol paxos", 2), ("--shards 4", 2), ("--join 0000002a", 2), (&listen, 74)] {
+        shell.run(&format!("{serve} {flags}"), code).await;
+    }
+    run_script(&shell, "mv data/node-1 data/node-2");
+    assert_has(&shell.run(&format!("serve --id 2 --peers 2={at} --data-dir data"), 2).await, "has the data of node 1");
+    run_script(&shell, "mv data/node-2 data/node-1");
+    assert_eq!(changes(&shell.directory.path().join("data/node-1")), before);
+}
+
+#[tokio::test]
+async fn a_node_acknowledges_no_write_after_its_segment_was_deleted() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let mut node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data"));
+    shell.kv("put colour green").await;
+    run_script(&shell, "rm data/node-1/[0-9]*.wal");
+    assert_ne!(shell.start("kv put colour blue --timeout 1s").exit().await, Some(0));
+    assert_eq!(node.exit().await, Some(74));
+    assert_has(&node.output(), "was deleted or replaced");
 }
 
 #[tokio::test]
@@ -62,6 +116,7 @@ async fn no_statement_starts_a_log_that_has_lost_data() {
     for command in [serve.clone(), format!("{serve} --copy-is-current")] {
         assert_has(&shell.run(&command, 2).await, "its log lacks data that it had earlier");
     }
+    assert_has(&shell.run("kv snapshot save saved --from data/node-1", 0).await, "warning: data/node-1 is outdated");
     assert_eq!(changes(&shell.directory.path().join("data")), before);
 }
 
@@ -87,10 +142,10 @@ async fn a_stored_directory_keeps_its_origin_and_its_witness() {
     let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/store/marked/outdated-node.tgz");
     run_script(&shell, &format!("mkdir proofmark-data; tar -xzf '{sample}' -C proofmark-data"));
     let serve = format!("serve --id 2 --peers 2={at}");
-    assert_has(&shell.run(&serve, 2).await, "the log was written in another directory");
-    shell.run(&format!("{serve} --copy-is-current"), 0).await;
-    assert_has(&shell.run(&serve, 2).await, "node 1 knows a later state of node 2");
-    assert_has(&shell.run("kv snapshot save saved --from proofmark-data/node-2", 0).await, "revision 7");
+    assert_has(&shell.run(&serve, 2).await, "the log was last written in another directory");
+    assert_has(&shell.run(&format!("{serve} --copy-is-current"), 2).await, "node 1 knows a later state of node 2");
+    let saved = shell.run("kv snapshot save saved --from proofmark-data/node-2", 0).await;
+    assert!(saved.contains("revision 7") && saved.contains("is outdated"), "{saved}");
 }
 
 /// Returns a stopped cluster in which only nodes 1 and 2 have the colour blue, and an earlier image of node 2's disk.

@@ -29,7 +29,7 @@ impl Service {
         let renewals = Arc::new(Mutex::new(Renewals { answer: Ok(Response::Done), count: 0 }));
         let service = Self(Arc::clone(&renewals));
         mock::start(listener, move |request| {
-            let kv::Request::Lock(request) = request else { return None };
+            let kv::Request::Lock(request) = request else { return Some(Ok(Ok(kv::Response::Lineage(None)))) };
             let answer = match request {
                 Request::Open { nonce, .. } => Ok(Response::Opened(SessionId { number: 1, nonce: *nonce })),
                 Request::Acquire(..) => Ok(Response::Granted { sequencer: 1, data: "".into() }),

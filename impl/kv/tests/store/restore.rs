@@ -1,7 +1,7 @@
 //! The guards of a restore: sequencers, revisions, an ignored file, and memory.
 
 use crate::cluster::{Cluster, Node, address, assert_has, patient, ports};
-use crate::process::Shell;
+use crate::process::{PROGRAM, Shell};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{
@@ -12,7 +12,7 @@ use proofmark_impl::locks::client as locks;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use rustix::process::Signal;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 #[cfg(target_os = "linux")]
 mod large;
@@ -67,6 +67,69 @@ async fn each_restore_issues_greater_sequencers_than_all_clusters_before_it() {
 }
 
 #[tokio::test]
+async fn restores_keep_the_lineage_and_a_cluster_that_is_founded_again_has_another() {
+    let issuer = async |cluster: &Cluster| {
+        // A cluster draws its lineage with its first commit.
+        cluster.client.put("key", "").await.unwrap();
+        cluster.client.issuer().await.unwrap()
+    };
+    for_each_kind(async |kind| {
+        let mut original = Cluster::start(kind.0, 1, |options| options.shards = kind.1);
+        let first = issuer(&original).await;
+        let restored = restore(&save(&original).await, kind, 1);
+        for cluster in [&restore(&save(&restored).await, (Protocol::Raft, None), 1), &restored] {
+            let later = issuer(cluster).await;
+            assert!(
+                later.cluster != first.cluster && later.lineage == first.lineage,
+                "{kind:?}: {later} after {first}"
+            );
+        }
+
+        original.node(1).stop().await;
+        *original.node(1) = Node::start(original.nodes[&1].options.clone(), SimulatedDisk::new(1));
+        let twin = issuer(&original).await;
+        assert!(twin.cluster == first.cluster && twin.lineage != first.lineage, "{kind:?}: {twin} after {first}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_fence_follows_a_restore_of_its_cluster_and_of_no_other() {
+    let shell = Shell::new(&[address()]);
+    let enter = async |cluster: &Cluster, code| {
+        let at = cluster.nodes[&1].address();
+        shell.run(&format!("lock job --timeout 40s --endpoints {at} -- {PROGRAM} fence job.fence -- true"), code).await
+    };
+    let [own, unrelated] = [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |_| {}));
+    enter(&own, 0).await;
+    let stranger = restore(&save(&unrelated).await, (Protocol::Raft, None), 1);
+    assert_has(&enter(&stranger, 77).await, "is the fence of lock \"job\" of cluster");
+    enter(&own, 0).await;
+    enter(&restore(&save(&own).await, (Protocol::Paxos, None), 1), 0).await;
+    assert_has(&enter(&own, 77).await, "is stale");
+}
+
+#[tokio::test]
+async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_leases() {
+    const DELAY: Duration = Duration::from_secs(2);
+
+    let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
+    for_each_kind(async |(protocol, shards)| {
+        let start = |restore_lock_delay| {
+            Cluster::start(protocol, 1, |options| {
+                (options.shards, options.restore_lock_delay) = (shards, restore_lock_delay);
+                options.start = Start::Restore(backup.clone());
+            })
+        };
+        start(Duration::from_hours(1)).client.put("key", "").await.unwrap();
+        let started = Instant::now();
+        sequencer(&start(DELAY)).await;
+        assert!(started.elapsed() >= DELAY, "{protocol} with {shards:?} shards");
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn later_leaders_keep_the_floors() {
     let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
     for_each_kind(async |kind| {
@@ -93,8 +156,9 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
     let source = Cluster::start(Protocol::Raft, 1, |_| {});
     assert_eq!(sequencer(&source).await, 1);
     let sound = source.client.snapshot().await.unwrap();
-    // The file ends with the greatest sequencer, the number of locks with data, and the checksum.
-    let start = sound[..sound.len() - 4].strip_suffix(&[1, 0]).unwrap();
+    // The file ends with the greatest sequencer, the number of locks with data, the lineage and the checksum.
+    let end = postcard::to_allocvec(&(1_u64, 0_u8, source.client.issuer().await.unwrap().lineage)).unwrap();
+    let start = sound[..sound.len() - 4].strip_suffix(&end[..]).unwrap();
     let mut ahead = postcard::to_extend(&(SAVED, 0_u8), start.to_vec()).unwrap();
     ahead.extend(crc32fast::hash(&ahead).to_le_bytes());
 
@@ -102,8 +166,8 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
         let at = address();
         let shell = Shell::new(std::slice::from_ref(&at));
         std::fs::write(shell.directory.path().join("backup"), file).unwrap();
-        let node =
-            shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --restore backup {flags}"));
+        let times = "--election-timeout 100ms --restore-lock-delay 0s";
+        let node = shell.start(&format!("serve --id 1 --peers 1={at} {times} --restore backup {flags}"));
         let first = sequencer_at([at.as_str()]).await;
         if *file == ahead {
             assert!(first > SAVED + (1 << 40), "{flags}: {first}");

@@ -1,5 +1,6 @@
 //! Roles, on the native protocol. The rule for each request has its unit test in `kv::access`.
 
+mod forgotten;
 mod leases;
 
 use crate::cluster::{Cluster, address, assert_has, in_time, without_attempt_timeout};

@@ -178,7 +178,7 @@ pub(crate) fn unpack(name: &str, here: &Path) {
 /// Starts a node, and returns its contents and the results of some writes. A second start must find the same keys. Only
 /// a node with flags for a restore is prepared first.
 async fn open_and_continue(shell: &Shell, at: &str, restore: &str, protocol: &str) -> Vec<String> {
-    let serve = format!("serve --id 1 --peers 1={at} --data-dir data");
+    let serve = format!("serve --id 1 --peers 1={at} --data-dir data --restore-lock-delay 0s");
     let start = || shell.start_with(Command::new(PROGRAM), &serve);
     let started = contents::clock();
     if !restore.is_empty() {

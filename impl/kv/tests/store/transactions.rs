@@ -103,7 +103,9 @@ async fn nesting_is_limited() {
     let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
     assert_eq!(cluster.client.transact(nested(Transaction::MAX_DEPTH)).await.unwrap().revision, 2);
     let too_deep = nested(Transaction::MAX_DEPTH + 1);
-    assert!(postcard::from_bytes::<Transaction>(&postcard::to_allocvec(&too_deep).unwrap()).is_err());
+    // The request of a role has one more level.
+    let decodes = |depth| postcard::from_bytes::<Transaction>(&postcard::to_allocvec(&nested(depth)).unwrap()).is_ok();
+    assert!(decodes(Transaction::MAX_DEPTH + 1) && !decodes(Transaction::MAX_DEPTH + 2));
     // No conditions, one operation, and that is a transaction.
     assert!(postcard::from_bytes::<Transaction>(&[0, 1, 3].repeat(500_000)).is_err());
     let wide = Transaction::new(Vec::new(), vec![put("a", ""); 128], Vec::new());

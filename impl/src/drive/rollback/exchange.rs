@@ -73,7 +73,9 @@ impl<'a> Witness<'a> {
 impl Drop for Witness<'_> {
     /// The peer may have stopped, so this may be the state that its next start must have.
     fn drop(&mut self) {
-        if let Some(guard) = self.guard.filter(|_| self.latest.is_some()) {
+        if let Some(guard) = self.guard
+            && self.latest.is_some()
+        {
             guard.store_soon();
         }
     }

@@ -49,7 +49,7 @@ fn each_request_needs_its_rights() {
     let view = service::View { name: "a/1".into(), holders: None, waiters: 0, is_delayed: false, data: Bytes::new() };
     let cases = [
         (vec![], vec![Request::Status, Request::MemberList, Request::ClientUrls { serializable: true }]),
-        (vec![], vec![Request::LeaseTimeToLive(1), Request::LeaseDetails { id: 1, keys: false }]),
+        (vec![], vec![Request::Lineage, Request::LeaseTimeToLive(1), Request::LeaseDetails { id: 1, keys: false }]),
         (vec![], vec![Request::Txn(TxnRequest::default()), Request::Transact(Transaction::default())]),
         (vec![read("a/")], vec![Request::Range(range.clone().into()), Request::Watch(watch.clone())]),
         (vec![read("a/")], vec![Request::WatchWithPrevious(watch), Request::Lock(service::Request::Watch(view))]),

@@ -206,7 +206,8 @@ impl From<KeyRange> for DeleteOp {
 pub(super) fn nested<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
     thread_local!(static DEPTH: Cell<usize> = const { Cell::new(0) });
     let depth = DEPTH.get();
-    if depth == Transaction::MAX_DEPTH {
+    // A restricted request takes one more level. The exact limit is checked later.
+    if depth > Transaction::MAX_DEPTH {
         return Err(D::Error::custom("transactions are nested too deeply"));
     }
     DEPTH.set(depth + 1);

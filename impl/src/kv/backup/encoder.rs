@@ -101,7 +101,7 @@ impl Encoder {
                 Section::Locks
             }
             Section::Locks => {
-                write(bytes, &store.locks().save());
+                write(bytes, &(store.locks().save(), store.lineage()));
                 Section::Checksum
             }
             Section::Checksum | Section::Done => {

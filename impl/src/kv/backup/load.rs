@@ -7,7 +7,9 @@
 mod tests;
 
 use super::sharded::{END_BYTES, store_of, totals};
-use super::{Backup, CRC_RESIDUE, DAMAGED, MAGIC, PART_BYTES, START_BYTES, VERSION_WITH_SHARDS, split_header};
+use super::{
+    Backup, CRC_RESIDUE, DAMAGED, MAGIC, PART_BYTES, START_BYTES, VERSION_WITH_SHARDS, split_header, take_if_present,
+};
 use crate::kv::shards::{ShardId, first_shards, shard_of};
 use crate::kv::size::{ITEM_BYTES, Size};
 use crate::kv::{KeyValue, MAX_STORED_COUNTER, ServeOptions};
@@ -206,8 +208,8 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
     let end = decoder.finish()?;
     let (missing, end) = end.split_last_chunk::<END_BYTES>().ok_or_else(|| invalid(DAMAGED))?;
     let (body, checksum) = end.split_last_chunk().expect("the end has a checksum");
-    let missing_shards: Vec<u16> =
-        if missing.is_empty() { Vec::new() } else { postcard::from_bytes(missing).map_err(|_| invalid(DAMAGED))? };
+    let (missing_shards, rest) = take_if_present::<Vec<u16>>(missing).map_err(invalid)?;
+    let (lineage, _) = take_if_present(rest).map_err(invalid)?;
     let Collector { selection, mut kept, needed_bytes, budget_bytes, keys, greatest_mod_revision } = collector;
     let is_consistent = totals(body) == Some((revision, keys as u64))
         && (greatest_mod_revision..=MAX_STORED_COUNTER).contains(&revision)
@@ -223,6 +225,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
     }
     let mut store = Box::new(store_of(kept, revision));
     store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
+    store.tail.lineage = lineage;
     let checksum = u32::from_le_bytes(*checksum);
     Ok(Backup {
         store,

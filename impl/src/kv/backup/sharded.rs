@@ -27,6 +27,7 @@ pub(in crate::kv) struct Writer {
     /// The greatest revision so far.
     revision: u64,
     keys: u64,
+    lineage: Option<u64>,
     /// The checksum of the bytes so far.
     checksum: u32,
 }
@@ -55,7 +56,8 @@ impl Chunk {
 
 impl Writer {
     /// Appends the start of a file. All chunks of this number of shards must follow.
-    pub(in crate::kv) fn begin(&mut self, bytes: &mut Vec<u8>, locks: &Locks, shards: usize) {
+    pub(in crate::kv) fn begin(&mut self, bytes: &mut Vec<u8>, locks: &Locks, lineage: Option<u64>, shards: usize) {
+        self.lineage = lineage;
         self.append(bytes, &(MAGIC, VERSION_WITH_SHARDS, (!locks.is_unused()).then(|| locks.save()), shards));
     }
 
@@ -64,15 +66,9 @@ impl Writer {
         self.append(bytes, chunk);
     }
 
-    /// Appends the shards that a salvaged file lacks, after the last chunk.
-    pub(in crate::kv) fn push_missing(&mut self, bytes: &mut Vec<u8>, shards: &[u16]) {
-        if !shards.is_empty() {
-            self.append(bytes, &shards);
-        }
-    }
-
-    /// Appends the totals and the checksum.
-    pub(in crate::kv) fn end(&mut self, bytes: &mut Vec<u8>) {
+    /// Appends the shards that a salvaged file lacks, the lineage, the totals and the checksum.
+    pub(in crate::kv) fn end(&mut self, bytes: &mut Vec<u8>, missing_shards: &[u16]) {
+        self.append(bytes, &(missing_shards, self.lineage));
         self.append(bytes, &(self.revision.to_le_bytes(), self.keys.to_le_bytes()));
         bytes.extend(self.checksum.to_le_bytes());
     }

@@ -5,6 +5,7 @@ use super::{Client, ClientError, ClientOptions, Result, after, call};
 use crate::drive::{Backoff, ClusterId, Connection, Hello};
 use crate::kv::serve::shards_in;
 use crate::kv::{Call, Outcome, Rejection, Request, Response, Role, ShardsResponse, StatusResponse};
+use crate::locks::service::Issuer;
 use crate::replicated::Status;
 use proofmark_core::NodeId;
 use std::collections::BTreeMap;
@@ -30,6 +31,12 @@ impl Client {
     /// Returns the number of shards, once a node has answered, if the store has shards.
     pub fn shards(&self) -> Option<u16> {
         shards_in(&self.protocol()?)
+    }
+
+    /// Asks the cluster for its identity as the issuer of sequencers.
+    pub async fn issuer(&self) -> Result<Issuer> {
+        let lineage = call!(self, Request::Lineage, Response::Lineage(lineage) => lineage)?;
+        Ok(Issuer { cluster: self.cluster_id().ok_or_else(super::wrong_response)?.0, lineage })
     }
 
     /// Returns the view of any one node. It needs no quorum, and may be stale.

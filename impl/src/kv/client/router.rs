@@ -173,7 +173,11 @@ impl Router {
             if connection.is_closed() {
                 return Err("the connection has ended".to_owned());
             }
-            let call = for_version(call, connection.welcome().version)?;
+            let version = connection.welcome().version;
+            if version < 5 && *call.request == Request::Lineage {
+                return Ok(Ok(Ok(Response::Lineage(None))));
+            }
+            let call = for_version(call, version)?;
             *in_doubt += 1;
             let answer = connection.call(call).await.map_err(|error| error.to_string())?;
             *in_doubt -= u32::from(!matches!(answer, Err(Refusal::Unknown)));

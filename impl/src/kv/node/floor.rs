@@ -3,6 +3,8 @@
 //!
 //! Founders must begin in the same state, so the floor cannot be part of the restore. They begin in a state that awaits
 //! it, and the first `Configure` that is committed carries its leader's clock. No message or command is new.
+//!
+//! The old cluster's holders stop only when their leases end, so the restored one also delays its first grants.
 
 #[cfg(test)]
 mod tests;
@@ -14,8 +16,9 @@ use std::time::Duration;
 
 /// A node that its driver tells the time of day, since a core has no clock.
 pub(in crate::kv) trait WallClock {
-    /// Sets the time since 1970 at which the node's own time begins.
-    fn set_epoch(&mut self, epoch: Duration);
+    /// Sets the time since 1970 at which the node's own time begins, and the time after a restore in which it grants no
+    /// lock.
+    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration);
 }
 
 /// Returns the microseconds since 1970 at a node whose own time began at `epoch`.
@@ -24,8 +27,8 @@ pub(in crate::kv) fn clock(epoch: Duration, now: Time) -> u64 {
 }
 
 impl<L> WallClock for Node<L> {
-    fn set_epoch(&mut self, epoch: Duration) {
-        self.epoch = epoch;
+    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration) {
+        (self.epoch, self.restore_lock_delay) = (epoch, restore_lock_delay);
     }
 }
 
@@ -60,9 +63,21 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         );
     }
 
+    /// Returns whether a holder of the cluster before a restore may still rely on its lease. That cluster has stopped
+    /// before this node's start, so the node counts from there. The first leader's clock spares later restarts the wait.
+    pub(super) fn awaits_old_holders(&self, now: Time) -> bool {
+        let tail = &self.store().tail;
+        let since_floor = |floor| Duration::from_micros(clock(self.epoch, now).saturating_sub(floor));
+        let by_clock = tail.incarnation.map(since_floor).unwrap_or_default().saturating_sub(CLOCK_SKEW);
+        tail.locks.is_restored() && by_clock.max(now - Time::default()) < self.restore_lock_delay
+    }
+
     /// Returns the answer to a request for the log while this node has not applied the floor. Proposing it after the
     /// `Configure` would not be enough: Multi-Paxos may choose it, and lose the command before.
     pub(super) fn refuse_before_floor(&self, id: u64) -> Reply {
         if self.leads { Reply::Busy { id } } else { self.not_leader(id) }
     }
 }
+
+/// The greatest difference between the clocks of two leaders that cannot shorten the delay of the locks.
+const CLOCK_SKEW: Duration = Duration::from_hours(1);

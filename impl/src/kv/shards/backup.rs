@@ -15,7 +15,6 @@ use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
 use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, warn_if_over_quota};
 use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
-use crate::locks::service::Locks;
 use crate::replicated::{self, Bytes};
 use pins::Pins;
 use proofmark_core::{NodeId, Time};
@@ -100,7 +99,7 @@ impl Backups {
 
     /// Begins a download, and answers operation `id` with its first part.
     ///
-    /// `nodes` has the node with the clone of each shard. `locks` must have been read after the shards were pinned, so
+    /// `nodes` has the node with the clone of each shard. The `control` group must have been read after the shards were pinned, so
     /// that no key holds a later sequencer than the lock service in the same file.
     pub(super) fn start(
         &mut self,
@@ -108,7 +107,7 @@ impl Backups {
         id: u64,
         attempt: AttemptId,
         nodes: Vec<NodeId>,
-        locks: &Locks,
+        control: &Store,
     ) -> Outputs {
         let mut outputs = Outputs::default();
         let mut download = Download {
@@ -127,7 +126,7 @@ impl Backups {
             outputs.replies.push(replicated::Response::Busy { id });
             return outputs;
         }
-        download.writer.begin(&mut download.buffer, locks, download.nodes.len());
+        download.writer.begin(&mut download.buffer, control.locks(), control.lineage(), download.nodes.len());
         download.broadcast(&Body::Keep, &mut outputs);
         self.downloads.insert(id, download);
         self.reply_or_fetch(id, &mut outputs);
@@ -223,7 +222,7 @@ impl Backups {
         };
         download.next = (next.shard.index() < download.nodes.len()).then_some(next);
         if download.next.is_none() {
-            download.writer.end(&mut download.buffer);
+            download.writer.end(&mut download.buffer, &[]);
         }
         self.reply_or_fetch(snapshot, outputs);
     }
@@ -371,6 +370,7 @@ pub(super) fn split(backup: Backup, shards: u16, quota_bytes: u64) -> Result<(St
         ));
     }
     let mut control = Store::default();
+    control.tail.lineage = backup.store.tail.lineage;
     control.tail.locks = backup.store.tail.locks;
     Ok((control, stores))
 }

@@ -156,8 +156,8 @@ impl Core for Node {
 }
 
 impl WallClock for Node {
-    fn set_epoch(&mut self, epoch: Duration) {
-        self.control.node.set_epoch(epoch);
+    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration) {
+        self.control.node.set_times(epoch, restore_lock_delay);
     }
 }
 

@@ -66,7 +66,7 @@ pub(in crate::kv) struct Survivors {
 
 /// The surviving members of one Raft group.
 struct Group<C> {
-    /// Their identifiers in the group.
+    /// The identifiers in the group of those whose records are current.
     read: BTreeSet<ReplicaId>,
     best: Option<Survivor<C>>,
 }
@@ -100,8 +100,14 @@ impl Survivors {
         }
     }
 
-    /// Adds the records of a node, and keeps only the logs that are the best so far.
-    pub(in crate::kv) fn add(&mut self, identity: &Identity, records: Vec<Record>) -> Result<(), String> {
+    /// Adds the records of a node, and keeps only the logs that are the best so far. Old records may
+    /// lack entries that the node has acknowledged, so they make no group complete.
+    pub(in crate::kv) fn add(
+        &mut self,
+        identity: &Identity,
+        records: Vec<Record>,
+        may_be_old: bool,
+    ) -> Result<(), String> {
         let (node, founders) = (identity.node, || identity.founders.keys().copied());
         let RecordsByGroup { placement, control, mut replicas } = RecordsByGroup::new(records);
         let control = Survivor::recover(node, node, Membership::new(founders(), []), &control);
@@ -116,7 +122,7 @@ impl Survivors {
             }
         }
         self.nodes.insert(node);
-        self.control.add(node, control);
+        self.control.add(node, control, may_be_old);
 
         let count = self.shards.len() as u16;
         let first = Placement::first(founders(), count);
@@ -131,7 +137,7 @@ impl Survivors {
             let founded = first.get(shard).filter(|founded| founded.voters.contains_key(&id));
             let members = Membership::new(founded.into_iter().flat_map(|founded| founded.voters.keys().copied()), []);
             let group = self.shards.get_mut(shard.index()).ok_or(format!("its log has an unknown shard {shard}"))?;
-            group.add(id, Survivor::recover(node, id, members, &records));
+            group.add(id, Survivor::recover(node, id, members, &records), may_be_old);
         }
         for known in [Some(placement.clone()), mover::stored(&store, count)].into_iter().flatten() {
             if self.placement.shards.is_empty() || known.number > self.placement.number {
@@ -145,6 +151,7 @@ impl Survivors {
     pub(in crate::kv) fn finish(self) -> Result<(Vec<u8>, SalvageReport), String> {
         let has_all_locks = self.control.is_complete();
         let control = self.control.best.map(|best| best.replay_control()).transpose()?.unwrap_or_default();
+        let lineage = control.lineage();
         let mut locks = control.tail.locks;
         // A file without locks would start the sequencers at 1, but the lost nodes may have given out the first ones.
         if locks.is_unused() && !has_all_locks {
@@ -162,7 +169,7 @@ impl Survivors {
         }
 
         let (mut writer, mut file, mut shards) = (Writer::default(), Vec::new(), Vec::new());
-        writer.begin(&mut file, &locks, states.len());
+        writer.begin(&mut file, &locks, lineage, states.len());
         for (shard, source, mut state) in states {
             let is_complete = complete[shard.index()];
             let missing_transactions = if source.is_some() { outcomes.count_missing(shard, &state) } else { 0 };
@@ -178,8 +185,7 @@ impl Survivors {
             shards.push(SalvagedShard { source, is_complete, keys, unread, missing_transactions, doubtful_writes });
         }
         let missing = (0..).zip(&shards).filter(|(_, shard)| shard.source.is_none());
-        writer.push_missing(&mut file, &missing.map(|(number, _)| number).collect::<Vec<_>>());
-        writer.end(&mut file);
+        writer.end(&mut file, &missing.map(|(number, _)| number).collect::<Vec<_>>());
         Ok((file, SalvageReport { shards, has_all_locks }))
     }
 }
@@ -189,9 +195,11 @@ impl<C: Part> Group<C> {
         Self { read: BTreeSet::new(), best: None }
     }
 
-    fn add(&mut self, id: ReplicaId, survivor: Survivor<C>) {
+    fn add(&mut self, id: ReplicaId, survivor: Survivor<C>, may_be_old: bool) {
         let rank = |survivor: &Survivor<C>| (survivor.log.last_term(), survivor.log.last());
-        self.read.insert(id);
+        if !may_be_old {
+            self.read.insert(id);
+        }
         if self.best.as_ref().is_none_or(|best| rank(&survivor) > rank(best)) {
             self.best = Some(survivor);
         }

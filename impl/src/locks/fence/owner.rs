@@ -4,6 +4,7 @@
 //! own, so that programs which do not know it can share the fence. It is used only under the fence's lock.
 
 use super::FenceError;
+use crate::locks::service::{Issuer, RESTORE_SKIP};
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Owner {
     pub(super) lock: String,
-    pub(super) cluster: u32,
+    pub(super) issuer: Issuer,
 }
 
 impl Owner {
@@ -37,9 +38,21 @@ impl Owner {
         result.map_err(|error| FenceError::Io(path, error))
     }
 
-    /// Returns whether this owner may use the fence of another. A restore gives a cluster a new ID.
-    pub(super) fn may_follow(&self, recorded: &Self, is_later_restore: bool) -> bool {
-        self.lock == recorded.lock && (self.cluster == recorded.cluster || is_later_restore)
+    /// Returns whether this owner may enter the fence of another with a sequencer, after the fence's greatest one.
+    pub(super) fn may_follow(&self, recorded: &Self, sequencer: u64, greatest: u64) -> bool {
+        let is_related = match self.issuer.lineage.zip(recorded.issuer.lineage) {
+            Some((own, other)) => own == other,
+            // Without a lineage, the sequencer shows only that the cluster was restored from some snapshot.
+            None => self.issuer.cluster == recorded.issuer.cluster || sequencer > greatest.max(RESTORE_SKIP),
+        };
+        self.lock == recorded.lock && is_related
+    }
+
+    /// Returns whether an owner that is admitted must be recorded. One that lacks only the lineage need not.
+    pub(super) fn adds_to(&self, recorded: Option<&Self>) -> bool {
+        let Issuer { cluster, lineage } = self.issuer;
+        recorded
+            .is_none_or(|known| known.issuer.cluster != cluster || lineage.is_some() && known.issuer.lineage.is_none())
     }
 
     /// The file gets the permissions of the fence, so that each user of the fence can read it.
@@ -47,14 +60,14 @@ impl Owner {
         let temporary = path.with_extension("owner-tmp");
         let mut file = File::create(&temporary)?;
         file.set_permissions(fence.metadata()?.permissions())?;
-        file.write_all(format!("{MAGIC}{:08x} {}\n", self.cluster, self.lock).as_bytes())?;
+        file.write_all(format!("{MAGIC}{} {}\n", self.issuer, self.lock).as_bytes())?;
         file.sync_all()?;
         fs::rename(temporary, path)
     }
 
     fn parse(text: &[u8]) -> Option<Self> {
-        let (cluster, lock) = str::from_utf8(text).ok()?.strip_prefix(MAGIC)?.strip_suffix('\n')?.split_once(' ')?;
-        Some(Self { lock: lock.to_owned(), cluster: u32::from_str_radix(cluster, 16).ok()? })
+        let (issuer, lock) = str::from_utf8(text).ok()?.strip_prefix(MAGIC)?.strip_suffix('\n')?.split_once(' ')?;
+        Some(Self { lock: lock.to_owned(), issuer: issuer.parse().ok()? })
     }
 }
 

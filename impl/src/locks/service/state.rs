@@ -461,6 +461,12 @@ impl Locks {
         }
     }
 
+    /// Returns whether the cluster has begun with a backup.
+    #[cfg(feature = "kv")]
+    pub(crate) fn is_restored(&self) -> bool {
+        self.generation >= RESTORE_SKIP
+    }
+
     /// Sets the floor of a restored cluster that has issued no sequencer. `clock` is in microseconds since 1970.
     ///
     /// No cluster grants a million locks a second, so sequencers that begin at the clock stay behind it. A later

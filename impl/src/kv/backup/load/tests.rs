@@ -19,7 +19,7 @@ fn store(keys: impl Iterator<Item = u16>) -> Store {
 
 fn file_of(stores: &[Store], missing: &[u16]) -> Vec<u8> {
     let (mut writer, mut file) = (Writer::default(), Vec::new());
-    writer.begin(&mut file, &Locks::default(), stores.len());
+    writer.begin(&mut file, &Locks::default(), None, stores.len());
     for store in stores {
         let mut next = Some(Bytes::new());
         while let Some(first) = next {
@@ -28,8 +28,7 @@ fn file_of(stores: &[Store], missing: &[u16]) -> Vec<u8> {
             next = chunk.next_key();
         }
     }
-    writer.push_missing(&mut file, missing);
-    writer.end(&mut file);
+    writer.end(&mut file, missing);
     file
 }
 

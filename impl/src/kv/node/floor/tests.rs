@@ -20,7 +20,7 @@ impl<L: Consensus> Voter<L> {
     /// Starts an election.
     fn start(records: &[L::Record], epoch: Duration) -> Self {
         let (mut node, _) = Node::recover(&config::<L>(), records);
-        node.set_epoch(epoch);
+        node.set_times(epoch, DELAY);
         let mut voter = Self { node, disk: MemoryLog::new(), messages: VecDeque::new() };
         voter.step(Input::Fired(Timer::Log(L::ELECTION)));
         voter
@@ -87,6 +87,27 @@ fn no_session_enters_the_log_before_the_floor_is_committed() {
 }
 
 #[test]
+fn locks_wait_for_the_old_leases_whatever_the_clock_of_a_later_start_says() {
+    let backup = Backup::read(&backup::encode(&Store::default())).unwrap();
+    let mut records = first_records::<Raft<Entry>>(&config::<Raft<Entry>>(), backup).unwrap();
+    let elect = |records: &[_], epoch| {
+        let mut voter = Voter::<Raft<Entry>>::start(records, epoch);
+        while voter.deliver() {}
+        voter
+    };
+    records.extend_from_slice(elect(&records, NOW).disk.durable());
+
+    for epoch in [NOW, NOW + CLOCK_SKEW, NOW / 2] {
+        let node = elect(&records, epoch).node;
+        assert!(
+            node.awaits_old_holders(Time::default() + DELAY / 2) && !node.awaits_old_holders(Time::default() + DELAY)
+        );
+    }
+    assert!(!elect(&records, NOW + CLOCK_SKEW + DELAY).node.awaits_old_holders(Time::default()));
+    assert!(!elect(&[], Duration::ZERO).node.awaits_old_holders(Time::default()), "a new cluster has no old holders");
+}
+
+#[test]
 fn a_cluster_that_was_not_restored_has_no_floor() {
     let mut voter = Voter::<Raft<Entry>>::start(&[], NOW);
     while voter.deliver() {}
@@ -108,5 +129,6 @@ fn a_clock_that_is_behind_still_skips_the_old_sequencers_and_tells_restores_apar
     }
 }
 
+const DELAY: Duration = Duration::from_secs(10);
 const ID: NodeId = NodeId(1);
 const NOW: Duration = Duration::from_hours(500_000);

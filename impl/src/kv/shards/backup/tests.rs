@@ -1,6 +1,7 @@
 use super::*;
 use crate::kv::{Command, KeyRange, PutRequest, Request};
 use crate::locks::service;
+use crate::locks::service::Locks;
 use crate::replicated::StateMachine;
 use fastrand::Rng;
 
@@ -24,7 +25,7 @@ impl Cluster {
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, store.clone());
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, Store::default());
         }
-        this.step(0, |node| node.start(now, 1, attempt(0), holders, control.locks()));
+        this.step(0, |node| node.start(now, 1, attempt(0), holders, control));
         this
     }
 

@@ -219,7 +219,7 @@ impl Node {
     fn run_continuation(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
         match continuation {
             Continuation::Download(attempt, nodes) => {
-                self.backups.start(step.now, id, attempt, nodes, self.control.node.store().locks()).send(step);
+                self.backups.start(step.now, id, attempt, nodes, self.control.node.store()).send(step);
             }
             Continuation::Write(_, call) if self.control.lacks_session(&call) => {
                 step.reply(Reply::Done { id, output: Err(Rejection::SessionExpired) });

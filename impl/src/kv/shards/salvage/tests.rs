@@ -49,7 +49,7 @@ impl Disks {
         for &node in nodes {
             let founders = (1..=3).filter(|_| node <= 3).map(|id| (NodeId(id), String::new())).collect();
             let identity = Identity { node: NodeId(node), founders, ..Identity::default() };
-            survivors.add(&identity, self.0.get(&node).cloned().unwrap_or_default())?;
+            survivors.add(&identity, self.0.get(&node).cloned().unwrap_or_default(), false)?;
         }
         Ok(survivors)
     }
@@ -136,6 +136,18 @@ fn the_most_up_to_date_log_counts_with_all_its_entries() {
         let (found, shards) = disks.salvage(nodes);
         assert_eq!((&*found, shards[0].source, shards[0].is_complete), (values, Some(NodeId(source)), is_complete));
     }
+}
+
+#[test]
+fn an_outdated_node_gives_its_keys_but_completes_no_majority() {
+    let mut disks = Disks::default();
+    disks.log(&[2], 0, &[put(0, "a")]);
+    let mut survivors = disks.survivors(&[1]).unwrap();
+    let founders = (1..=3).map(|id| (NodeId(id), String::new())).collect();
+    let identity = Identity { node: NodeId(2), founders, ..Identity::default() };
+    survivors.add(&identity, disks.0[&2].clone(), true).unwrap();
+    let (_, report) = survivors.finish().unwrap();
+    assert_eq!((report.shards[0].keys, report.shards[0].is_complete, report.has_all_locks), (1, false, false));
 }
 
 #[test]

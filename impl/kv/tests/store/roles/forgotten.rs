@@ -1,0 +1,84 @@
+//! A node never opens a cluster with roles because it was started without them.
+
+use super::{assert_denied, client, cluster, roles};
+use crate::cluster::{Cluster, address, assert_has, wait_until};
+use crate::init::changes;
+use crate::process::Shell;
+use crate::tls::{Authority, save, tls};
+use proofmark_core::NodeId;
+use proofmark_impl::kv::{Protocol, ServeOptions};
+use rustix::process::Signal;
+
+async fn restart(cluster: &mut Cluster, id: u16, change: impl Fn(&mut ServeOptions)) {
+    cluster.node(id).stop().await;
+    change(&mut cluster.node(id).options);
+    cluster.node(id).resume();
+}
+
+/// Waits until a node has met a majority, and leads it.
+async fn lead(cluster: &Cluster, id: u16) {
+    wait_until(async || cluster.client.move_leader(NodeId(id)).await.is_ok()).await;
+}
+
+#[tokio::test]
+async fn a_directory_that_has_had_roles_needs_them_until_they_are_turned_off() {
+    let (authority, at) = (Authority::new(), address());
+    let shell = Shell::new(std::slice::from_ref(&at));
+    std::fs::write(shell.directory.path().join("roles"), "app read,write a/").unwrap();
+    let app = save(&shell, "app", &authority.issue("app"));
+    let node = save(&shell, "node", &authority.issue("node-1"));
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data");
+    let mut running = shell.start(&format!("{serve} {node} --roles roles"));
+    shell.kv(&format!("put a/1 1 {app}")).await;
+    running.stop(Signal::KILL).await;
+
+    let before = changes(&shell.directory.path().join("data"));
+    for flags in [&node, "", "--insecure"] {
+        assert_has(&shell.run(&format!("{serve} {flags}"), 2).await, "turn roles off with --roles-insecure");
+    }
+    assert_eq!(changes(&shell.directory.path().join("data")), before);
+
+    for flags in ["--roles-insecure", ""] {
+        let mut running = shell.start(&format!("{serve} {node} {flags}"));
+        shell.kv(&format!("put b/1 1 {app}")).await;
+        running.stop(Signal::KILL).await;
+    }
+}
+
+#[tokio::test]
+async fn a_new_node_without_the_roles_of_its_peers_stops_for_good() {
+    let authority = Authority::new();
+    let mut cluster = Cluster::start(Protocol::Raft, 3, |node| {
+        node.network.tls = Some(tls(&authority.issue(&format!("node-{}", node.id))));
+        node.roles = (node.id != NodeId(3)).then(roles);
+    });
+    assert_has(&cluster.node(3).failure().await, "belongs to a cluster with roles, as node ");
+    cluster.node(3).resume();
+    assert_has(&cluster.node(3).failure().await, "belongs to a cluster with roles, but this node has none");
+
+    cluster.node(3).options.roles = Some(roles());
+    cluster.node(3).resume();
+    cluster.client = client(&authority, "ops", cluster.nodes[&1].address());
+    lead(&cluster, 3).await;
+}
+
+#[tokio::test]
+async fn roles_are_turned_on_and_off_one_node_at_a_time() {
+    let authority = Authority::new();
+    let mut cluster = cluster(&authority, Protocol::Raft, 3, false);
+    for id in 1..=3 {
+        lead(&cluster, id).await;
+    }
+    for id in 1..=3 {
+        restart(&mut cluster, id, |node| node.roles = Some(roles())).await;
+        lead(&cluster, id).await;
+    }
+    let stranger = client(&authority, "stranger", cluster.nodes[&1].address());
+    assert_denied(stranger.put("key", "").await, "has no role");
+
+    for id in 1..=3 {
+        restart(&mut cluster, id, |node| (node.roles, node.roles_insecure) = (None, true)).await;
+        lead(&cluster, id).await;
+    }
+    stranger.put("key", "").await.unwrap();
+}

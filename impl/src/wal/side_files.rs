@@ -1,0 +1,72 @@
+//! The small files that the driver keeps beside the log. Programs without the driver ignore them.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+
+use super::directory::Directory;
+use super::format::{Name, Progress, SideFile};
+use super::{Error, Verified, Wal};
+
+/// The writer of such a file. It can run on any thread, and keeps the directory locked only while it writes.
+pub(crate) struct SideWriter {
+    directory: Weak<Directory>,
+    file: SideFile,
+}
+
+/// The end of a log's synced frames, which any thread can read. It never falls, not even in a crash.
+#[derive(Clone)]
+pub(crate) struct Synced(Arc<AtomicU64>);
+
+impl Verified {
+    /// Returns the data of a file, if that exists.
+    pub(crate) fn read_side_file(&self, file: SideFile) -> Result<Option<Vec<u8>>, Error> {
+        self.directory.read_side_file(file)
+    }
+}
+
+impl Wal {
+    pub(crate) fn side_writer(&self, file: SideFile) -> SideWriter {
+        SideWriter { directory: Arc::downgrade(&self.directory), file }
+    }
+
+    /// Deletes `peers.wal` and `progress.wal` durably, if they exist.
+    pub(crate) fn remove_peers(&self) -> Result<(), Error> {
+        let is_of_peers = |name| matches!(name, Name::Side(SideFile::Peers | SideFile::Progress));
+        if !self.directory.list()?.into_iter().any(is_of_peers) {
+            return Ok(());
+        }
+        self.directory.remove(is_of_peers)?;
+        self.directory.sync()
+    }
+
+    pub(crate) fn synced(&self) -> Synced {
+        Synced(Arc::clone(&self.directory.synced))
+    }
+
+    /// Returns a random number from the file system, so that a simulation can choose it.
+    pub(crate) fn random(&self) -> u64 {
+        self.directory.file_system.random()
+    }
+}
+
+impl SideWriter {
+    /// Replaces the file atomically and durably. Returns `None` if the log is closed. Errors other than
+    /// [`Error::Full`] poison the log.
+    pub(crate) fn write(&self, data: &[u8]) -> Option<Result<(), Error>> {
+        Some(self.directory.upgrade()?.write_side_file(self.file, data))
+    }
+
+    /// Does the same, but returns false if the log is closed or the disk is full.
+    pub(crate) fn write_if_possible(&self, data: &[u8]) -> Result<bool, Error> {
+        match self.write(data) {
+            Some(Err(Error::Full { .. })) | None => Ok(false),
+            Some(result) => result.map(|()| true),
+        }
+    }
+}
+
+impl Synced {
+    pub(crate) fn get(&self) -> Progress {
+        self.0.load(Ordering::Acquire)
+    }
+}
