@@ -124,6 +124,43 @@ async fn each_prepared_directory_has_its_snapshot_file_and_sets_its_floors() {
     .await;
 }
 
+#[tokio::test]
+async fn the_lineage_of_a_snapshot_file_passes_to_its_restore() {
+    let files = [("raft", "", 0x93e_8843), ("shards", "--shards 2", 0x8c4_a307)];
+    run_all(files.map(async |(name, flags, lineage)| {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        copy_folder(&sample("lineage"), shell.directory.path());
+        let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
+        let node = shell.start(&format!("{serve} --restore {name}.snapshot {flags}"));
+        assert_has_lineage(&shell, &connect(&at, &node).await, "green", lineage).await;
+    }))
+    .await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_restored_directory_keeps_its_lineage_and_its_need_for_roles() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let mut tar = std::process::Command::new("tar");
+    tar.arg("-xzf").arg(sample("lineage/restored-with-roles.tgz")).current_dir(shell.directory.path());
+    assert!(tar.status().unwrap().success());
+
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir .");
+    shell.run(&format!("{serve} --copy-is-current"), 0).await;
+    assert!(shell.run(&serve, 2).await.contains("belongs to a cluster with roles"));
+    let node = shell.start(&format!("{serve} --roles-insecure"));
+    assert_has_lineage(&shell, &connect(&at, &node).await, "blue", 0x93e_8843).await;
+}
+
+/// Compares a store with the samples in `lineage`, which have one key and one lock with data.
+async fn assert_has_lineage(shell: &Shell, client: &Client, colour: &str, lineage: u64) {
+    assert_eq!(shell.kv("get '' --prefix").await, format!("colour\t{colour}\n"));
+    assert!(shell.run("lock job --status", 0).await.contains("saved"));
+    assert_eq!(client.issuer().await.unwrap().lineage, Some(lineage));
+}
+
 #[test]
 fn recovery_takes_the_commit_index_from_its_record() {
     for (name, commit_index) in [("65fabde5-raft.tgz", 1_024), ("f92a1dbb-raft.tgz", 1_024)] {
