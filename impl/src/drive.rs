@@ -158,6 +158,20 @@ pub enum Error {
         /// The peer.
         witness: NodeId,
     },
+    /// A peer knows the node with another directory, so this one lacks its votes.
+    #[error(
+        "{directory} is not the directory with which node {witness} knows node {node}, so it lacks that node's votes; \
+         start the node with its own directory, or remove the member and add one with a new ID; if instead node \
+         {witness} is left from an earlier cluster, stop it, and start this node again"
+    )]
+    OtherDirectory {
+        /// The data directory.
+        directory: PathBuf,
+        /// The node.
+        node: NodeId,
+        /// The peer.
+        witness: NodeId,
+    },
     /// A node of the store has no roles, although it or its cluster has had them.
     #[error("{directory} belongs to a cluster with roles{}, but this node has none, so every certificate would have all \
              rights", .peer.map(|peer| format!(", as node {peer} has shown")).unwrap_or_default())]

@@ -105,8 +105,9 @@ impl Wal {
     ///
     /// # Errors
     ///
-    /// Fails like [`Self::open`], and if the copy or its original proves the statement false: with [`Error::Copied`] or
-    /// [`Error::BehindOriginal`], or with [`Error::Locked`] if the original is in use. No file changes in these cases.
+    /// Fails like [`Self::open`], and if the copy or its original proves the statement false: with [`Error::Copied`],
+    /// [`Error::BehindOriginal`] or [`Error::OriginalReplaced`], or with [`Error::Locked`] if the original is in use.
+    /// No file changes in these cases.
     pub fn accept_copy(directory: &Path, options: Options) -> Result<Acceptance, Error> {
         Verified::read(directory, options, &mut |_| {})?.accept_copy()
     }

@@ -154,9 +154,13 @@ async fn the_queue_of_commands_may_be_unlimited() {
 
 /// Returns a directory whose log has three records after an empty checkpoint.
 async fn used_directory() -> tempfile::TempDir {
+    used_directory_with(&wal::Options::default()).await
+}
+
+async fn used_directory_with(options: &wal::Options) -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
-    Storage::create::<Vec<u8>>(directory.path(), wal::Options::default(), &Identity::default(), &[]).unwrap();
-    let storage = reopen(directory.path());
+    Storage::create::<Vec<u8>>(directory.path(), options.clone(), &Identity::default(), &[]).unwrap();
+    let storage = Storage::open(directory.path(), options.clone()).unwrap();
     let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
     let handle = driver.handle();
     let client = async {
@@ -213,16 +217,22 @@ fn a_preparation_that_a_power_loss_interrupts_is_complete_or_can_be_repeated() {
 }
 
 #[tokio::test]
-async fn a_frame_that_is_damaged_after_the_log_was_opened_is_an_error() {
-    let directory = used_directory().await;
-    let storage = reopen(directory.path());
-    let segment = directory.path().join("00000000000000000001.wal");
-    let mut bytes = fs::read(&segment).unwrap();
-    let at = bytes.windows(5).position(|window| window == b"first").unwrap();
-    bytes[at] ^= 1;
-    fs::write(segment, bytes).unwrap();
-    let error = Driver::<Journal>::recover(storage, &0, Options::default()).err().expect("records are lost");
-    assert!(error.to_string().contains("00000000000000000001.wal"), "{error}");
+async fn a_frame_that_is_damaged_after_the_log_was_opened_is_never_skipped() {
+    // Each record gets a segment of its own. Recovery keeps the last two in memory, and reads the others again.
+    let mut options = wal::Options::default();
+    options.segment_bytes = 256;
+    for (record, expected) in [(b"first", None), (b"third", Some(3))] {
+        let directory = used_directory_with(&options).await;
+        let storage = reopen(directory.path());
+        for path in fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().path()) {
+            let mut bytes = fs::read(&path).unwrap();
+            if let Some(at) = bytes.windows(5).position(|window| window == record) {
+                bytes[at] ^= 1;
+                fs::write(path, bytes).unwrap();
+            }
+        }
+        assert_eq!(storage.into_records::<Vec<u8>>().ok().map(|records| records.len()), expected);
+    }
 }
 
 #[tokio::test]

@@ -205,6 +205,7 @@ impl From<ServeError> for Failure {
             }
             ServeError::Storage(drive::Error::Copied { directory, evidence }) => usage(format!(
                 "{} is a copy ({evidence}), and an old copy can undo acknowledged writes\n  \
+                 If the node has moved to another directory, give that as --data-dir.\n  \
                  If the node had stopped before it was copied and has not run since, state that once: run the same \
                  command with --copy-is-current.\n  \
                  If it is a backup, remove the member, and add one with a new ID. If no majority is left, use \
@@ -212,7 +213,9 @@ impl From<ServeError> for Failure {
                 directory.display()
             )),
             ServeError::Storage(
-                drive::Error::Outdated { .. } | drive::Error::Wal(wal::Error::BehindOriginal { .. }),
+                drive::Error::Outdated { .. }
+                | drive::Error::OtherDirectory { .. }
+                | drive::Error::Wal(wal::Error::BehindOriginal { .. } | wal::Error::OriginalReplaced { .. }),
             ) => usage(error.to_string()),
             ServeError::Storage(drive::Error::LacksRoles { .. }) => usage(format!(
                 "{error}\n  Give it the --roles of the other nodes, or turn roles off with --roles-insecure."

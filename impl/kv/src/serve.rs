@@ -98,7 +98,7 @@ pub(crate) struct Serve {
     /// Accepted as in etcd; a restore always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
-    /// After a restore, grant no lock for this long; give the longest lease of the old cluster's holders
+    /// Grant no lock for this long after the start of a restored cluster; give the old holders' longest lease
     #[arg(long, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
     restore_lock_delay: Duration,
     /// Shortest time without a leader before an election
@@ -148,6 +148,13 @@ impl Serve {
         if self.copy_is_current {
             let trial = (1..=self.cluster.unwrap_or(0)).map(NodeId);
             return self.id.into_iter().chain(trial).try_for_each(|id| self.accept_copy(id));
+        }
+        if self.data_dir().join(CHECKPOINT).exists() {
+            let directory = self.data_dir();
+            return Err(usage(format!(
+                "{} is the directory of one node; give its parent as --data-dir",
+                directory.display()
+            )));
         }
         let hangups = reload::Hangups::catch()?;
         match (self.id, &self.peers) {
@@ -330,6 +337,9 @@ fn peers(text: &str) -> std::result::Result<Peers, String> {
 pub(crate) fn peer_list(peers: &Peers) -> String {
     peers.iter().map(|(id, address)| format!("{id}={address}")).collect::<Vec<_>>().join(",")
 }
+
+/// The file of the log that each prepared node has.
+pub(crate) const CHECKPOINT: &str = "snapshot.wal";
 
 const SOURCES: &str = "\
 Flags can also be set in the environment or in the file: PROOFMARK_DATA_DIR=/data, or data-dir = \"/data\". A flag \

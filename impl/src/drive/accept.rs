@@ -92,8 +92,11 @@ async fn greet<S: Service>(
         let version = hello.check(shared.cluster, shared.node, &shared.protocol).map_err(invalid)?;
         let (guest, slot) = if let Some(peer) = hello.peer {
             certificate.map_or(Ok(()), |certificate| certificate.check_node(peer.from)).map_err(invalid)?;
-            shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
             let credentials = hello.credentials.expect("the check has refused a peer without credentials");
+            if shared.is_only_member() {
+                shared.admission.stop_if_known_otherwise(peer.from, &credentials).await;
+            }
+            shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
             let has_roles = credentials.has_roles;
             shared.admission.admit(peer.from, *credentials).await?;
             shared.check_not_running(peer.from).map_err(invalid)?;

@@ -20,8 +20,9 @@ use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
-use tokio::sync::{Mutex, OwnedMutexGuard};
+use tokio::sync::{Mutex, OwnedMutexGuard, SetOnce};
 
 /// The checks of a node's peers.
 #[derive(Default)]
@@ -34,6 +35,9 @@ pub(super) struct Admission {
     pub(super) rollback: Option<Arc<RollbackGuard>>,
     /// `None` for a volatile storage.
     roles: Option<RolesGuard>,
+    path: PathBuf,
+    /// The peer that has stopped this node, because it knows it with another directory.
+    witness: SetOnce<NodeId>,
 }
 
 /// The part of a peer's handshake that decides whether it is admitted.
@@ -81,6 +85,8 @@ impl Admission {
             directories: Some(Arc::new(Mutex::new(Directories { file, known, new_id: wal.random(), refusal: None }))),
             rollback: Some(Arc::new(RollbackGuard::start(storage, &wal, history)?)),
             roles: Some(RolesGuard::start(storage, &wal, roles, needs_roles)?),
+            path: storage.directory.clone(),
+            witness: SetOnce::new(),
         };
         admission.share_own_id(own);
         Ok((admission, Some(wal)))
@@ -132,6 +138,15 @@ impl Admission {
         }
     }
 
+    /// Stops the node if a peer knows it with another directory.
+    pub(super) async fn stop_if_known_otherwise(&self, peer: NodeId, credentials: &Credentials) {
+        if let Some(directories) = self.lock().await
+            && check_directory(self.node, &directories.known, peer, &credentials.directories).is_err()
+        {
+            let _ = self.witness.set(peer);
+        }
+    }
+
     /// Learns whether a peer that is admitted has roles, in a cluster with this number of members.
     pub(super) async fn compare_roles(&self, peer: NodeId, has_roles: bool, members: usize) -> io::Result<()> {
         let Some(guard) = &self.roles else { return Ok(()) };
@@ -147,6 +162,9 @@ impl Admission {
             biased;
             error = rollback.outdated() => error,
             error = roles.objection() => error,
+            &witness = self.witness.wait() => {
+                Error::OtherDirectory { directory: self.path.clone(), node: self.node, witness }
+            }
         }
     }
 

@@ -6,7 +6,7 @@
 //! Roles are turned on one node at a time. So a node without them keeps running if, since its start, it has been part
 //! of a majority without roles. Its clients then have no right that they lacked before.
 
-use super::wire::{encode, invalid};
+use super::wire::invalid;
 use super::{Error, Storage, host};
 use crate::wal::{self, SideFile, SideWriter, Wal};
 use proofmark_core::NodeId;
@@ -43,10 +43,18 @@ struct RolesFile {
     needs_roles: bool,
 }
 
+/// Records the roles with which a new directory is prepared.
+pub(super) fn prepare(wal: &Wal, own: RoleUse) -> Result<(), wal::Error> {
+    if own != RoleUse::Given {
+        return Ok(());
+    }
+    wal.side_writer(SideFile::Roles).write(&[true.into()]).expect("the log is open")
+}
+
 impl RolesGuard {
     /// Returns whether a directory needs roles. Fails if it does, and the node has none.
     pub(super) fn check(storage: &Storage, own: RoleUse) -> Result<bool, Error> {
-        let needs_roles = storage.read_side_file(SideFile::Roles)?.unwrap_or(false);
+        let needs_roles = storage.needs_roles()?;
         if needs_roles && own == RoleUse::Absent {
             return Err(Error::LacksRoles { directory: storage.directory.clone(), peer: None });
         }
@@ -110,9 +118,7 @@ impl RolesFile {
         if needs_roles == self.needs_roles {
             return Ok(());
         }
-        let mut data = Vec::new();
-        encode(&needs_roles, &mut data);
-        if self.writer.write_if_possible(&data)? {
+        if self.writer.write_if_possible(&[needs_roles.into()])? {
             self.needs_roles = needs_roles;
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! The contents of a data directory.
 
 use super::wire::{decode, encode};
-use super::{Error, UNNAMED_PROTOCOL, rollback};
+use super::{Error, RoleUse, UNNAMED_PROTOCOL, roles, rollback};
 use crate::wal::{self, Acceptance, SideFile, SnapshotWriter, Verified, Wal};
 use proofmark_core::{NodeId, Part};
 use serde::de::DeserializeOwned;
@@ -75,6 +75,17 @@ impl Storage {
         identity: &Identity,
         records: &[R],
     ) -> Result<(), Error> {
+        Self::create_with_roles(directory, options, identity, records, RoleUse::Absent)
+    }
+
+    /// Does the same as [`Self::create`] for a node that may have roles, which each start then needs.
+    pub(crate) fn create_with_roles<R: Part>(
+        directory: &Path,
+        options: wal::Options,
+        identity: &Identity,
+        records: &[R],
+        roles: RoleUse,
+    ) -> Result<(), Error> {
         Self::check_unused(directory, &options)?;
         let mut has_frames = false;
         let log = Verified::read(directory, options, &mut |_| has_frames = true)?;
@@ -86,6 +97,7 @@ impl Storage {
         let mut wal = log.repair()?;
         // If only the log was lost, the directory must not keep the ID under which peers know its votes.
         wal.remove_peers()?;
+        roles::prepare(&wal, roles)?;
         write_checkpoint(wal.begin_snapshot()?, identity, records)?;
         Ok(())
     }
@@ -213,6 +225,11 @@ impl Storage {
     pub(super) fn read_side_file<T: DeserializeOwned>(&self, file: SideFile) -> Result<Option<T>, Error> {
         let Some(log) = &self.log else { return Ok(None) };
         log.read_side_file(file)?.map(|data| self.decode(&data)).transpose()
+    }
+
+    /// Returns whether the node or a peer has had roles.
+    pub(crate) fn needs_roles(&self) -> Result<bool, Error> {
+        Ok(self.read_side_file(SideFile::Roles)?.unwrap_or(false))
     }
 
     pub(super) fn is_volatile(&self) -> bool {

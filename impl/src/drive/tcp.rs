@@ -297,6 +297,13 @@ impl<S: Service> Network<S> for Tcp<S> {
 }
 
 impl Shared {
+    /// Returns whether the node needs no peer for a quorum. If it has lost its directory, refusing its peers is not
+    /// enough: it would serve a second cluster beside theirs. Other nodes keep running, since a survivor of an earlier
+    /// cluster could otherwise stop them all.
+    pub(super) fn is_only_member(&self) -> bool {
+        self.options.addresses.keys().eq([&self.node]) && self.peers.lock().is_empty()
+    }
+
     /// Fails if a peer still sends pings on another connection. A clone of a running node would otherwise begin a later
     /// run, which stops the original, and would lack what that has acknowledged meanwhile.
     pub(super) fn check_not_running(&self, peer: NodeId) -> Result<(), String> {

@@ -15,6 +15,7 @@ use proofmark_core::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A request, as a node gets it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -137,6 +138,8 @@ pub enum Request {
     Restricted(RestrictedRequest),
     /// Return the cluster's [lineage](service::Issuer::lineage).
     Lineage,
+    /// Return the time for which this node still grants no lock after a restore. Its HTTP API asks for that.
+    RestoreDelay,
 }
 
 /// The answer to a request.
@@ -186,6 +189,8 @@ pub enum Response {
     Scan(ScanResponse),
     /// Answers `Lineage`.
     Lineage(Option<u64>),
+    /// Answers `RestoreDelay`.
+    RestoreDelay(Duration),
 }
 
 /// The reason why the store rejects a request. The request has changed nothing.
@@ -497,7 +502,8 @@ impl Request {
             | Self::Shards
             | Self::Scan(_)
             | Self::RangeAt { .. }
-            | Self::Lineage => false,
+            | Self::Lineage
+            | Self::RestoreDelay => false,
             _ => true,
         }
     }

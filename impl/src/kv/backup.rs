@@ -12,6 +12,7 @@ use crate::replicated::{Bytes, discard};
 use encoder::Encoder;
 pub(super) use load::Selection;
 use proofmark_core::Time;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -34,8 +35,17 @@ pub struct Backup {
     pub(super) parts: usize,
     missing_shards: Vec<u16>,
     accepts_missing_shards: bool,
+    /// Whether the node that has saved the file had roles.
+    pub(super) had_roles: bool,
     /// The number of revisions by which the store is ahead of the file.
     pub(super) skipped_revisions: u64,
+}
+
+/// The last fields of a file's body. The files of earlier releases lack them, and those releases ignore them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub(super) struct Trailer {
+    lineage: Option<u64>,
+    has_roles: bool,
 }
 
 /// The snapshots that clients are downloading from a node.
@@ -84,11 +94,13 @@ impl Backup {
             return Err(damaged());
         }
         store.history = History::after(store.revision());
+        let mut trailer = Trailer::default();
         if version > VERSION_WITHOUT_LOCKS {
             let (locks, rest) = postcard::take_from_bytes(rest).map_err(|_| damaged())?;
             store.tail.locks = Locks::restore(locks);
-            store.tail.lineage = take_if_present(rest)?.0;
+            trailer = Trailer::read(rest)?;
         }
+        store.tail.lineage = trailer.lineage;
         Ok(Self {
             selection: Selection::All,
             keys: store.keys.len(),
@@ -98,6 +110,7 @@ impl Backup {
             parts: 1,
             missing_shards: Vec::new(),
             accepts_missing_shards: false,
+            had_roles: trailer.has_roles,
             skipped_revisions: 0,
         })
     }
@@ -200,14 +213,27 @@ impl Backup {
     }
 }
 
+impl Trailer {
+    /// Returns the trailer for a store, or for the control group of one with shards.
+    pub(super) fn new(store: &Store, has_roles: bool) -> Self {
+        Self { lineage: store.lineage(), has_roles }
+    }
+
+    fn read(bytes: &[u8]) -> Result<Self, String> {
+        let (lineage, rest) = take_if_present(bytes)?;
+        Ok(Self { lineage, has_roles: take_if_present(rest)?.0 })
+    }
+}
+
 impl Downloads {
     pub(super) fn is_full(&self) -> bool {
         self.by_id.len() >= tuned!(Downloads, DOWNLOADS)
     }
 
     /// Takes a snapshot, and returns its first part.
-    pub(super) fn start(&mut self, id: u64, now: Time, store: &Store) -> Outcome {
-        self.by_id.insert(id, Download { encoder: Encoder::new(store), buffer: Vec::new(), offset: 0, used: now });
+    pub(super) fn start(&mut self, id: u64, now: Time, store: &Store, has_roles: bool) -> Outcome {
+        let encoder = Encoder::new(store, has_roles);
+        self.by_id.insert(id, Download { encoder, buffer: Vec::new(), offset: 0, used: now });
         self.part(id, 0, now)
     }
 
@@ -251,8 +277,8 @@ impl Default for Downloads {
 }
 
 /// Returns the contents of a snapshot file.
-pub(super) fn encode(store: &Store) -> Vec<u8> {
-    let (mut encoder, mut file) = (Encoder::new(store), Vec::new());
+pub(super) fn encode(store: &Store, has_roles: bool) -> Vec<u8> {
+    let (mut encoder, mut file) = (Encoder::new(store, has_roles), Vec::new());
     while !encoder.is_done() {
         encoder.fill(&mut file, usize::MAX);
     }
@@ -278,7 +304,7 @@ fn split_header(file: &[u8]) -> Result<(u8, &[u8]), String> {
     }
 }
 
-/// Decodes a field that earlier files lack, and that earlier programs ignore. Also returns the bytes after it.
+/// Decodes a field that earlier files lack. Also returns the bytes after it.
 fn take_if_present<T: DeserializeOwned + Default>(bytes: &[u8]) -> Result<(T, &[u8]), String> {
     if bytes.is_empty() {
         return Ok((T::default(), bytes));
@@ -339,12 +365,12 @@ mod tests {
         for (seed, (keys, part_bytes)) in (0..).zip([(0, 1), (50, 1), (50, 7), (2_000, 999), (20_000, 1 << 20)]) {
             let (mut rng, mut store, now) = (Rng::with_seed(seed), store(keys), Time::default());
             let contents =
-                (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save(), store.lineage());
+                (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save(), Trailer::default());
             let mut expected = postcard::to_allocvec(&contents).unwrap();
             expected.extend(crc32fast::hash(&expected).to_le_bytes());
 
             let (mut downloads, mut file) = (Downloads { part_bytes, ..Downloads::default() }, Vec::new());
-            let mut next = part(downloads.start(1, now, &store));
+            let mut next = part(downloads.start(1, now, &store, false));
             execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
             while next.remaining_bytes > 0 {
                 assert!((1..=part_bytes).contains(&next.blob.len()));
@@ -362,7 +388,7 @@ mod tests {
     #[test]
     fn a_wrong_offset_is_refused_but_only_silence_ends_a_download() {
         let (mut downloads, now) = (Downloads { part_bytes: 100, ..Downloads::default() }, Time::default());
-        part(downloads.start(1, now, &store(100)));
+        part(downloads.start(1, now, &store(100), false));
         let second = part(downloads.part(1, 100, now));
         for offset in [0, 99, 1_000, u64::MAX] {
             assert_eq!(downloads.part(1, offset, now), Err(Rejection::SnapshotNotFound));
@@ -378,7 +404,7 @@ mod tests {
         for id in [1, 2] {
             let mut store = Store::default();
             execute(&mut store, Request::LeaseGrantId { id, ttl_ms: 1_000 });
-            let file = encode(&store);
+            let file = encode(&store, false);
             assert_eq!(file[8], 3);
             assert_eq!(Backup::read(&file).unwrap().store.leases, store.leases);
         }
@@ -388,7 +414,7 @@ mod tests {
     fn a_file_with_a_correct_checksum_and_wrong_contents_is_refused_or_works() {
         let mut store = store(5);
         store.tail.locks = Locks::default();
-        let file = encode(&store);
+        let file = encode(&store, false);
         let mut refused = 0;
         let mut restored = 0;
         for (at, byte) in (MAGIC.len() + 1..file.len() - 4).flat_map(|at| [(at, 0), (at, 2), (at, 99)]) {
@@ -424,7 +450,7 @@ mod tests {
 
     #[test]
     fn verification_refuses_each_damaged_or_shortened_file() {
-        let file = encode(&store(5));
+        let file = encode(&store(5), false);
         for at in 0..file.len() {
             let mut damaged = file.clone();
             damaged[at] ^= 1 << (at % 8);

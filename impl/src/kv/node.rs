@@ -3,6 +3,7 @@
 mod bug;
 mod clock;
 mod floor;
+mod host;
 mod leases;
 mod locks;
 mod metrics;
@@ -24,7 +25,8 @@ use crate::replicated::{
     Sessions, Status, Task, nested,
 };
 use clock::QuorumClock;
-pub(super) use floor::{WallClock, clock};
+pub(super) use floor::clock;
+pub(super) use host::{Host, Hosted};
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
 use rights::Revocations;
 use serde::{Deserialize, Serialize};
@@ -74,10 +76,7 @@ pub struct Node<L> {
     master_settled: Time,
     /// The last index at the node's election, until that entry is applied.
     inherited_index: Option<u64>,
-    /// The time since 1970 at which the node's own time began, or zero if its driver has not told it.
-    epoch: Duration,
-    /// The time after a restore in which it grants no lock, or zero if its driver has not told it.
-    restore_lock_delay: Duration,
+    host: Host,
     planted: Planted<Bug>,
     planted_in_locks: Planted<service::Bug>,
 }
@@ -281,8 +280,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             master: None,
             master_settled: Time::default(),
             inherited_index: None,
-            epoch: Duration::ZERO,
-            restore_lock_delay: Duration::ZERO,
+            host: Host::default(),
             planted: config.planted,
             planted_in_locks: config.planted_in_locks,
         };
@@ -300,6 +298,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     ) -> Option<Operation<SessionCommand<Command>>> {
         let done = move |output| Reply::Done { id, output };
         let reply = match &*call.request {
+            Request::RestoreDelay => done(Ok(Response::RestoreDelay(self.restore_delay(now)))),
             Request::Status => done(Ok(self.describe_with_founders())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
             Request::RangeAt { revision, .. } if *revision > self.store().revision() => Reply::Busy { id },
@@ -316,7 +315,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
             _ if self.store().tail.awaits_floor => self.refuse_before_floor(id),
-            Request::Lock(service::Request::Acquire(..)) if self.leads && self.awaits_old_holders(now) => {
+            Request::Lock(service::Request::Acquire(..)) if self.leads && !self.restore_delay(now).is_zero() => {
                 Reply::Busy { id }
             }
             _ => {
@@ -525,7 +524,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let store = self.server.machine().machine();
         let output = match output {
             SessionOutput::Done(Ok(Response::Snapshot(_))) if self.downloads.is_full() => return Reply::Busy { id },
-            SessionOutput::Done(Ok(Response::Snapshot(_))) => self.downloads.start(id, now, store),
+            SessionOutput::Done(Ok(Response::Snapshot(_))) => self.downloads.start(id, now, store, self.host.has_roles),
             SessionOutput::Done(Ok(Response::LeaseTimeToLive(mut lease))) => {
                 lease.ttl_ms = self.expiry.left(self.clock.estimate(now), lease, &store.leases);
                 Ok(Response::LeaseTimeToLive(lease))

@@ -59,16 +59,17 @@ pub fn salvage(paths: &[PathBuf], copies: Copies) -> Result<Salvaged, ServeError
         return Ok(Salvaged { file: salvage_without_shards(storage, first)?, ..salvaged });
     };
     let mut survivors = Survivors::new(shards);
-    let mut first_storage = Some(storage);
+    let (mut first_storage, mut has_roles) = (Some(storage), false);
     for directory in &directories {
         let storage = first_storage.take().map_or_else(|| salvaged.read(directory, copies), Ok)?;
         let identity = storage.identity().clone();
         check_cluster((directory, &identity), (first, &expected))?;
+        has_roles |= needs_roles(&storage);
         let may_be_old = salvaged.copies.contains(directory) || salvaged.outdated.contains(directory);
         let added = survivors.add(&identity, storage.into_records()?, may_be_old);
         added.map_err(|problem| ServeError::Settings(format!("{}: {problem}", directory.display())))?;
     }
-    let (file, report) = survivors.finish().map_err(ServeError::Settings)?;
+    let (file, report) = survivors.finish(has_roles).map_err(ServeError::Settings)?;
     Ok(Salvaged { file, report: Some(report), ..salvaged })
 }
 
@@ -108,6 +109,11 @@ fn has_log(directory: &Path) -> std::io::Result<bool> {
     Ok(directory.read_dir()?.flatten().any(|file| file.path().extension().is_some_and(|extension| extension == "wal")))
 }
 
+/// Damage to the small file that says so must neither keep the data from being saved nor drop the roles.
+fn needs_roles(storage: &Storage) -> bool {
+    storage.needs_roles().unwrap_or(true)
+}
+
 fn check_cluster(one: (&Path, &Identity), other: (&Path, &Identity)) -> Result<(), ServeError> {
     if (one.1.cluster, &one.1.protocol) == (other.1.cluster, &other.1.protocol) {
         return Ok(());
@@ -127,6 +133,7 @@ fn salvage_without_shards(storage: Storage, directory: &Path) -> Result<Vec<u8>,
 /// In memory only, the node becomes a cluster of its own, elects itself, and so commits its whole log.
 pub(super) fn salvage_on<L: Consensus>(storage: Storage, options: &ServeOptions) -> Result<Vec<u8>, ServeError> {
     let config = options.config::<L>(storage.identity());
+    let has_roles = needs_roles(&storage);
     let mut records = storage.into_records()?;
     records.extend(L::continue_alone(&config.server.log, &records));
     let (mut node, _) = Node::<L>::recover(&config, &records);
@@ -138,5 +145,5 @@ pub(super) fn salvage_on<L: Consensus>(storage: Storage, options: &ServeOptions)
             }
         }
     }
-    Ok(backup::encode(node.store()))
+    Ok(backup::encode(node.store(), has_roles))
 }

@@ -9,7 +9,7 @@ pub use initialize::initialize;
 pub(super) use sharded::shards_in;
 
 use super::advertise::advertise;
-use super::node::WallClock;
+use super::node::{Host, Hosted};
 use super::validate::check_url;
 use super::{
     Backup, Bug, Call, Client, ClientOptions, Config, Consensus, Entry, Limits, LogSettings, Node, Outcome, Protocol,
@@ -170,7 +170,7 @@ pub(super) async fn run_on<L: Consensus>(prepared: Prepared) -> Result<(), Serve
     run_service::<Node<L>>(prepared, ServeOptions::config::<L>, observer, Some(election_timer)).await
 }
 
-async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
+async fn run_service<S: Service<Command = Call, Output = Outcome> + Hosted>(
     prepared: Prepared,
     configure: fn(&ServeOptions, &Identity) -> S::Config,
     observer: Option<Arc<dyn Observer<S>>>,
@@ -184,14 +184,11 @@ async fn run_service<S: Service<Command = Call, Output = Outcome> + WallClock>(
     let identity = storage.identity().clone();
     let (config, address) = (configure(&options, &identity), options.listen_address());
     options.driver.failure_detector = options.driver.failure_detector.or(options.failure_detector());
-    options.driver.roles = match options.roles {
-        Some(_) => RoleUse::Given,
-        None if options.roles_insecure => RoleUse::Waived,
-        None => RoleUse::Absent,
-    };
+    options.driver.roles = options.role_use();
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
-    driver.node.set_times(restore::wall_clock(), options.restore_lock_delay);
+    let (restore_lock_delay, has_roles) = (options.restore_lock_delay, options.roles.is_some());
+    driver.node.set_host(Host { epoch: restore::wall_clock(), restore_lock_delay, has_roles });
     tracing::info!("recovered the data in {}", options.directory.display());
     let (client, handle) = (options.client(), driver.handle());
     let call_node = move |call: Call| -> Boxed<Answer<Outcome>> {
@@ -284,6 +281,14 @@ impl ServeOptions {
 
     fn protocol(&self) -> Protocol {
         self.protocol.unwrap_or_default()
+    }
+
+    fn role_use(&self) -> RoleUse {
+        match self.roles {
+            Some(_) => RoleUse::Given,
+            None if self.roles_insecure => RoleUse::Waived,
+            None => RoleUse::Absent,
+        }
     }
 
     fn failure_detector(&self) -> Option<failure_detector::Settings> {

@@ -64,6 +64,18 @@ pub enum Error {
         /// Directory of the original.
         original: PathBuf,
     },
+    /// Another copy has taken the place of this copy's original.
+    #[error(
+        "another copy, {successor}, has replaced the original of {path}; use that, or delete {original} if that is lost"
+    )]
+    OriginalReplaced {
+        /// Directory of the copy.
+        path: PathBuf,
+        /// Directory of the original.
+        original: PathBuf,
+        /// Directory of the other copy.
+        successor: PathBuf,
+    },
     /// A file has an intact header of another format version.
     #[error("{path} has format version {version}, but this program reads {VERSION}; use the release that wrote it")]
     UnknownVersion {

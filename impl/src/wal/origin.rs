@@ -88,6 +88,11 @@ impl Original {
         let (Ok(Some(own)), Ok(names)) = (Origin::read(&original), original.list()) else { return Ok(None) };
         // An interrupted acceptance has already named this copy as the successor.
         if (own.directory, own.mark) != (origin.directory, origin.mark) && own.path != Origin::path_of(copy) {
+            // Otherwise another log has been created in the same directory.
+            if own.directory.differs_from(origin.directory) {
+                let (original, successor) = (path.to_owned(), own.path.into());
+                return Err(Error::OriginalReplaced { path: copy.path.clone(), original, successor });
+            }
             return Ok(None);
         }
 

@@ -87,6 +87,7 @@ fn an_accepted_copy_replaces_its_original_unless_that_proves_it_old() {
     }
     assert_eq!(append(&copy, b"moved").len(), 3);
     assert!(matches!(accept(&original), Err(Error::BehindOriginal { .. })));
+    assert!(matches!(accept(&backup), Err(Error::OriginalReplaced { successor, .. }) if successor == copy));
 }
 
 #[test]

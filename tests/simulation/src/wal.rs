@@ -36,7 +36,7 @@ fn crashes_kill_their_mutants() {
         (Bug::NoSync, ["after a crash", "A sync of /wal/0"]),
         (Bug::NoDirectorySync, ["the creation of", "A sync of /wal after"]),
         (Bug::ChecksumIgnored, ["after a crash", "a frame is damaged"]),
-        (Bug::TornTailKept, ["after 2 crashes", "Corrupt"]),
+        (Bug::TornTailKept, ["after a crash", "a synced log has a torn tail"]),
         (Bug::DeletesBeforeSnapshot, ["Missing", "remove /wal/0"]),
         (Bug::SnapshotRenamedBeforeSync, ["Corrupt", "A sync of /wal/snapshot.wal"]),
         (Bug::OldSnapshotFreedEarly, ["Corrupt", "truncate /wal/snapshot.wal"]),

@@ -63,6 +63,7 @@ impl Caller {
     }
 
     async fn acquire(&self, Lock { name, lease }: Lock, reply: &mut Reply) -> Result<Bytes> {
+        self.await_old_holders().await?;
         if lease.0 != 0 {
             return self.contend(&name.0, lease.0, reply).await;
         }
@@ -75,6 +76,17 @@ impl Caller {
             let _ = timeout(CATCH_UP, self.discard_lease(lease.cast_unsigned())).await;
         }
         result
+    }
+
+    /// Waits after a restore, since the snapshot lacks the keys of the holders that came after it.
+    async fn await_old_holders(&self) -> Result<()> {
+        let Response::RestoreDelay(delay) = self.gateway.client.call(Request::RestoreDelay).await? else {
+            return Err(wrong_response());
+        };
+        if !delay.is_zero() {
+            sleep(delay).await;
+        }
+        Ok(())
     }
 
     async fn contend(&self, name: &[u8], lease: i64, reply: &mut Reply) -> Result<Bytes> {

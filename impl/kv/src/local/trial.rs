@@ -1,7 +1,7 @@
 //! The data directory of `serve --cluster`. It is prepared for all nodes at once, or for none.
 
 use crate::files::{self, failed};
-use crate::serve::{Peers, Serve};
+use crate::serve::{CHECKPOINT, Peers, Serve};
 use crate::{Result, note, usage};
 use proofmark_impl::drive::ClusterId;
 use proofmark_impl::kv::{self, ServeOptions};
@@ -66,5 +66,3 @@ fn flags(settings: &Serve, peers: &Peers) -> String {
 
 /// The file with the flags that decide the members.
 const FLAGS_FILE: &str = "local-cluster";
-/// The file of the log that each prepared node has.
-const CHECKPOINT: &str = "snapshot.wal";

@@ -47,6 +47,9 @@ fn parse_line(line: &str) -> Result<Vec<(String, Right)>, String> {
     if let Some(right) = prefixes.iter().find(|word| ["read", "write"].contains(&&*word.to_ascii_lowercase())) {
         return Err(format!("{} is in the place of a prefix; write both rights as `read,write`", show(right)));
     }
+    if let Some(sign) = prefixes.iter().find(|word| [";", "//", "--"].contains(&word.as_str())) {
+        return Err(format!("{} is in the place of a prefix; a comment begins with #", show(sign)));
+    }
     // In quotes, these characters are meant as they are.
     if !line.contains(['\'', '"', '\\'])
         && let Some(list) = prefixes.iter().find(|prefix| prefix.contains([',', '“', '”', '‘', '’']))
@@ -103,6 +106,7 @@ mod tests {
             ("app read #/a", "needs a prefix"),
             ("app read, write /a", "not `read,`"),
             ("app read write /a", "in the place of a prefix"),
+            ("app read /a/ ; only / own", "a comment begins with #"),
             ("app read /a/,/b/", "separate prefixes by spaces"),
             ("app read “/a/”", "straight quotes"),
             ("app admin", "not `admin`"),

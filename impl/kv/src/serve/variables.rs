@@ -9,6 +9,9 @@ pub(super) fn check_node(environment: &Environment) -> Result {
     check(environment, OF_NODES)?;
     let known = config::variables();
     for given in unknown_names(environment) {
+        if let Some(meant) = guessed_path(given) {
+            return Err(usage(format!("unknown variable {given}; rename it to {meant}, or unset it")));
+        }
         if let Some(meant) = known.iter().find(|name| is_misspelling(given, name)) {
             note(&format!("warning: ignoring {given}; did you mean {meant}?"));
         }
@@ -46,6 +49,19 @@ fn unknown_names(environment: &Environment) -> impl Iterator<Item = &str> {
     let of_nodes = config::variables();
     let is_known = move |name: &str| OF_CLIENTS.contains(&name) || of_nodes.iter().any(|known| known == name);
     environment.keys().filter_map(|name| name.to_str()).filter(move |name| !is_known(name))
+}
+
+/// Returns the variable of a node's files that a guess such as `PROOFMARK_CONFIG_FILE` stands for.
+fn guessed_path(name: &str) -> Option<&'static str> {
+    let rest = name.strip_prefix("PROOFMARK_")?;
+    let rest = rest.strip_prefix("KV_").unwrap_or(rest);
+    let subject = ["_FILE", "_FROM", "_PATH", "_DIR"].iter().find_map(|end| rest.strip_suffix(end)).unwrap_or(rest);
+    match subject {
+        "CONF" | "CONFIG" => Some("PROOFMARK_CONFIG"),
+        "DATA" => Some("PROOFMARK_DATA_DIR"),
+        "RESTORE" => Some("PROOFMARK_RESTORE"),
+        _ => None,
+    }
 }
 
 /// Returns whether a name is a guess such as `PROOFMARK_ROLES_FILE` or `PROOFMARK_TLS_CERT`.

@@ -46,6 +46,38 @@ async fn a_node_runs_only_in_a_prepared_directory_which_is_prepared_only_once() 
     assert_eq!(shell.kv("get colour").await, "green\n");
 }
 
+#[tokio::test]
+async fn a_lone_founder_that_is_prepared_again_stops_when_a_later_member_connects() {
+    let (first, second) = (address(), address());
+    let shell = Shell::new(std::slice::from_ref(&first));
+    let serve = format!("serve --id 1 --peers 1={first} --election-timeout 100ms");
+    let mut founder = shell.start(&serve);
+    let added = shell.kv(&format!("member add 2 {second}")).await;
+    let _member = shell.start(shell.join(&added).await);
+    founder.prints("node 2 is now a voter").await;
+    founder.stop(Signal::KILL).await;
+
+    let mut twin = shell.start(&format!("{serve} --data-dir unmounted"));
+    assert_eq!(twin.exit().await, Some(2));
+    assert_has(&twin.output(), "is not the directory with which node 2 knows node 1");
+    let _founder = shell.start(&serve);
+    shell.kv("put colour green").await;
+}
+
+#[tokio::test]
+async fn a_guessed_path_founds_no_cluster() {
+    let (shell, at) = (Shell::new(&[]), address());
+    let init = format!("serve --id 1 --peers 1={at} --init");
+    for variable in ["CONF", "KV_CONFIG", "CONFIG_FILE", "RESTORE_FROM", "DATA"] {
+        let mut refused = shell.start_after(&format!("export PROOFMARK_{variable}=path"), &init);
+        assert_eq!(refused.exit().await, Some(2), "{variable}");
+    }
+    shell.run(&init, 0).await;
+    for line in [init.as_str(), "serve --cluster 1"] {
+        assert_has(&shell.run(&format!("{line} --data-dir proofmark-data/node-1"), 2).await, "give its parent");
+    }
+}
+
 /// Runs a trial until it is ready, and returns its cluster and its output.
 async fn run_trial(shell: &Shell, port: u16, line: &str) -> (ClusterId, String) {
     let mut trial = shell.start(line);

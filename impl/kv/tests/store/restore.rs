@@ -13,6 +13,8 @@ use proofmark_impl::wal::testing::SimulatedDisk;
 use rustix::process::Signal;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 #[cfg(target_os = "linux")]
 mod large;
@@ -130,6 +132,26 @@ async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_
 }
 
 #[tokio::test]
+async fn the_locks_of_the_http_api_wait_for_the_old_leases_too() {
+    let (at, http) = (address(), address());
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
+    std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+    let started = Instant::now();
+    let flags = format!("--election-timeout 100ms --restore backup --restore-lock-delay 2s --http {http}");
+    let _node = shell.start(&format!("serve --id 1 --peers 1={at} {flags}"));
+    shell.kv("put colour green").await;
+
+    let body = r#"{"name": "am9i"}"#;
+    let head = format!("POST /v3/lock/lock HTTP/1.1\r\nHost: {http}\r\nContent-Length: {}", body.len());
+    let mut stream = TcpStream::connect(&http).await.unwrap();
+    stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await.unwrap();
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).await.unwrap();
+    assert!(&status == b"HTTP/1.1 200" && started.elapsed() >= Duration::from_secs(2));
+}
+
+#[tokio::test]
 async fn later_leaders_keep_the_floors() {
     let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
     for_each_kind(async |kind| {
@@ -156,8 +178,9 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
     let source = Cluster::start(Protocol::Raft, 1, |_| {});
     assert_eq!(sequencer(&source).await, 1);
     let sound = source.client.snapshot().await.unwrap();
-    // The file ends with the greatest sequencer, the number of locks with data, the lineage and the checksum.
-    let end = postcard::to_allocvec(&(1_u64, 0_u8, source.client.issuer().await.unwrap().lineage)).unwrap();
+    // The file ends with the greatest sequencer, the number of locks with data, the lineage, whether there were roles,
+    // and the checksum.
+    let end = postcard::to_allocvec(&(1_u64, 0_u8, source.client.issuer().await.unwrap().lineage, false)).unwrap();
     let start = sound[..sound.len() - 4].strip_suffix(&end[..]).unwrap();
     let mut ahead = postcard::to_extend(&(SAVED, 0_u8), start.to_vec()).unwrap();
     ahead.extend(crc32fast::hash(&ahead).to_le_bytes());

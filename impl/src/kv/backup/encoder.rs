@@ -1,6 +1,6 @@
 //! Writes a snapshot file a little at a time, from a clone of the store.
 
-use super::{MAGIC, VERSION};
+use super::{MAGIC, Trailer, VERSION};
 use crate::kv::leases::StoredLease;
 use crate::kv::{KeyRange, Store};
 use crate::replicated::Bytes;
@@ -10,6 +10,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Encoder {
     pub(super) store: Store,
+    trailer: Trailer,
     next: Section,
     /// The checksum of the bytes so far.
     checksum: u32,
@@ -33,8 +34,8 @@ enum Section {
 }
 
 impl Encoder {
-    pub(super) fn new(store: &Store) -> Self {
-        Self { store: store.clone(), next: Section::Header, checksum: 0 }
+    pub(super) fn new(store: &Store, has_roles: bool) -> Self {
+        Self { store: store.clone(), trailer: Trailer::new(store, has_roles), next: Section::Header, checksum: 0 }
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -101,7 +102,7 @@ impl Encoder {
                 Section::Locks
             }
             Section::Locks => {
-                write(bytes, &(store.locks().save(), store.lineage()));
+                write(bytes, &(store.locks().save(), self.trailer));
                 Section::Checksum
             }
             Section::Checksum | Section::Done => {

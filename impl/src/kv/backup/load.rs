@@ -8,7 +8,8 @@ mod tests;
 
 use super::sharded::{END_BYTES, store_of, totals};
 use super::{
-    Backup, CRC_RESIDUE, DAMAGED, MAGIC, PART_BYTES, START_BYTES, VERSION_WITH_SHARDS, split_header, take_if_present,
+    Backup, CRC_RESIDUE, DAMAGED, MAGIC, PART_BYTES, START_BYTES, Trailer, VERSION_WITH_SHARDS, split_header,
+    take_if_present,
 };
 use crate::kv::shards::{ShardId, first_shards, shard_of};
 use crate::kv::size::{ITEM_BYTES, Size};
@@ -209,7 +210,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
     let (missing, end) = end.split_last_chunk::<END_BYTES>().ok_or_else(|| invalid(DAMAGED))?;
     let (body, checksum) = end.split_last_chunk().expect("the end has a checksum");
     let (missing_shards, rest) = take_if_present::<Vec<u16>>(missing).map_err(invalid)?;
-    let (lineage, _) = take_if_present(rest).map_err(invalid)?;
+    let trailer = Trailer::read(rest).map_err(invalid)?;
     let Collector { selection, mut kept, needed_bytes, budget_bytes, keys, greatest_mod_revision } = collector;
     let is_consistent = totals(body) == Some((revision, keys as u64))
         && (greatest_mod_revision..=MAX_STORED_COUNTER).contains(&revision)
@@ -225,7 +226,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
     }
     let mut store = Box::new(store_of(kept, revision));
     store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
-    store.tail.lineage = lineage;
+    store.tail.lineage = trailer.lineage;
     let checksum = u32::from_le_bytes(*checksum);
     Ok(Backup {
         store,
@@ -236,6 +237,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
         parts: shards,
         missing_shards,
         accepts_missing_shards: false,
+        had_roles: trailer.has_roles,
         skipped_revisions: 0,
     })
 }

@@ -1,7 +1,7 @@
 //! The snapshot file of a sharded store. It has the shards one after the other, so it can be written while they are
 //! fetched. The totals are known only at the end, and are stored there.
 
-use super::{MAGIC, VERSION_WITH_SHARDS, encoder::write};
+use super::{MAGIC, Trailer, VERSION_WITH_SHARDS, encoder::write};
 use crate::kv::history::History;
 use crate::kv::keyspace::Keys;
 use crate::kv::size::Size;
@@ -27,7 +27,7 @@ pub(in crate::kv) struct Writer {
     /// The greatest revision so far.
     revision: u64,
     keys: u64,
-    lineage: Option<u64>,
+    trailer: Trailer,
     /// The checksum of the bytes so far.
     checksum: u32,
 }
@@ -56,8 +56,8 @@ impl Chunk {
 
 impl Writer {
     /// Appends the start of a file. All chunks of this number of shards must follow.
-    pub(in crate::kv) fn begin(&mut self, bytes: &mut Vec<u8>, locks: &Locks, lineage: Option<u64>, shards: usize) {
-        self.lineage = lineage;
+    pub(in crate::kv) fn begin(&mut self, bytes: &mut Vec<u8>, locks: &Locks, trailer: Trailer, shards: usize) {
+        self.trailer = trailer;
         self.append(bytes, &(MAGIC, VERSION_WITH_SHARDS, (!locks.is_unused()).then(|| locks.save()), shards));
     }
 
@@ -66,9 +66,9 @@ impl Writer {
         self.append(bytes, chunk);
     }
 
-    /// Appends the shards that a salvaged file lacks, the lineage, the totals and the checksum.
+    /// Appends the shards that a salvaged file lacks, the trailer, the totals and the checksum.
     pub(in crate::kv) fn end(&mut self, bytes: &mut Vec<u8>, missing_shards: &[u16]) {
-        self.append(bytes, &(missing_shards, self.lineage));
+        self.append(bytes, &(missing_shards, self.trailer));
         self.append(bytes, &(self.revision.to_le_bytes(), self.keys.to_le_bytes()));
         bytes.extend(self.checksum.to_le_bytes());
     }

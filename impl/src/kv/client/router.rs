@@ -246,6 +246,7 @@ fn for_version(call: &Call, version: u16) -> std::result::Result<Call, String> {
     match &*call.request {
         _ if version >= 5 => Ok(call.clone()),
         Request::Scan(_) => missing("read several pages of shards at one moment"),
+        Request::RestoreDelay => missing("delay locks after a restore"),
         Request::RangeAt { .. } => missing("read at an earlier revision"),
         Request::Restricted(restricted) => match *restricted.request {
             Request::LeaseRevoke(_) => missing("check the keys of a lease when it revokes it"),

@@ -14,33 +14,15 @@ use crate::replicated::ReplicatedLog;
 use proofmark_core::Time;
 use std::time::Duration;
 
-/// A node that its driver tells the time of day, since a core has no clock.
-pub(in crate::kv) trait WallClock {
-    /// Sets the time since 1970 at which the node's own time begins, and the time after a restore in which it grants no
-    /// lock.
-    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration);
-}
-
 /// Returns the microseconds since 1970 at a node whose own time began at `epoch`.
 pub(in crate::kv) fn clock(epoch: Duration, now: Time) -> u64 {
     (epoch + (now - Time::default())).as_micros() as u64
 }
 
-impl<L> WallClock for Node<L> {
-    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration) {
-        (self.epoch, self.restore_lock_delay) = (epoch, restore_lock_delay);
-    }
-}
-
 impl<L: ReplicatedLog<Entry>> Node<L> {
-    /// Returns the time since 1970 at which the node's own time began.
-    pub(in crate::kv) fn epoch(&self) -> Duration {
-        self.epoch
-    }
-
     /// Returns the number for a leader's `Configure`. The election timeout is random, so the number is too.
     pub(super) fn new_incarnation(&self, now: Time) -> u64 {
-        if self.store().tail.awaits_floor { clock(self.epoch, now) } else { now.as_nanos() }
+        if self.store().tail.awaits_floor { clock(self.host.epoch, now) } else { now.as_nanos() }
     }
 
     /// Logs a warning if the `Configure` that this leader has proposed cannot use its clock as the floor.
@@ -63,13 +45,16 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         );
     }
 
-    /// Returns whether a holder of the cluster before a restore may still rely on its lease. That cluster has stopped
+    /// Returns how long a holder of the cluster before a restore may still rely on its lease. That cluster has stopped
     /// before this node's start, so the node counts from there. The first leader's clock spares later restarts the wait.
-    pub(super) fn awaits_old_holders(&self, now: Time) -> bool {
+    pub(super) fn restore_delay(&self, now: Time) -> Duration {
         let tail = &self.store().tail;
-        let since_floor = |floor| Duration::from_micros(clock(self.epoch, now).saturating_sub(floor));
+        if !tail.awaits_floor && !tail.locks.is_restored() {
+            return Duration::ZERO;
+        }
+        let since_floor = |floor| Duration::from_micros(clock(self.host.epoch, now).saturating_sub(floor));
         let by_clock = tail.incarnation.map(since_floor).unwrap_or_default().saturating_sub(CLOCK_SKEW);
-        tail.locks.is_restored() && by_clock.max(now - Time::default()) < self.restore_lock_delay
+        self.host.restore_lock_delay.saturating_sub(by_clock.max(now - Time::default()))
     }
 
     /// Returns the answer to a request for the log while this node has not applied the floor. Proposing it after the

@@ -1,7 +1,7 @@
 //! The preparation of a new node's data directory.
 
 use super::{Boxed, ServeError, ServeOptions, Start, restore, sharded, shards_in};
-use crate::drive::{Hello, Identity, Storage, Welcome, host};
+use crate::drive::{Hello, Identity, RoleUse, Storage, Welcome, host};
 use crate::kv::client::statuses;
 use crate::kv::{Backup, ClientOptions, Consensus, Role};
 use proofmark_core::{NodeId, Part};
@@ -30,6 +30,9 @@ fn boxed(mut options: ServeOptions) -> Boxed<Result<Identity, ServeError>> {
         Storage::check_unused(&options.directory, &options.wal)?;
         if let Start::Restore(backup) = &options.start {
             backup.check_whole().map_err(ServeError::Settings)?;
+            if backup.had_roles && options.role_use() == RoleUse::Absent {
+                return Err(ServeError::Settings(SNAPSHOT_HAD_ROLES.to_owned()));
+            }
         }
         options.check_first_start().await.and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
 
@@ -54,7 +57,7 @@ pub(in crate::kv) fn create_on<L: Consensus>(
 }
 
 pub(super) fn write<R: Part>(options: &ServeOptions, identity: &Identity, records: &[R]) -> Result<(), ServeError> {
-    Ok(Storage::create(&options.directory, options.wal.clone(), identity, records)?)
+    Ok(Storage::create_with_roles(&options.directory, options.wal.clone(), identity, records, options.role_use())?)
 }
 
 impl ServeOptions {
@@ -123,3 +126,6 @@ async fn probe(peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Vec
     };
     peers.values().map(ask).collect::<JoinSet<_>>().join_all().await.into_iter().flatten().collect()
 }
+
+const SNAPSHOT_HAD_ROLES: &str = "the snapshot is of a cluster with roles, without which every certificate would have \
+    all rights; give --roles, or turn them off with --roles-insecure";

@@ -13,7 +13,7 @@ use super::bundle::{Item, Step};
 use super::placement::Placement;
 use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
-use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, warn_if_over_quota};
+use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, Trailer, warn_if_over_quota};
 use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
 use crate::replicated::{self, Bytes};
 use pins::Pins;
@@ -108,6 +108,7 @@ impl Backups {
         attempt: AttemptId,
         nodes: Vec<NodeId>,
         control: &Store,
+        has_roles: bool,
     ) -> Outputs {
         let mut outputs = Outputs::default();
         let mut download = Download {
@@ -126,7 +127,12 @@ impl Backups {
             outputs.replies.push(replicated::Response::Busy { id });
             return outputs;
         }
-        download.writer.begin(&mut download.buffer, control.locks(), control.lineage(), download.nodes.len());
+        download.writer.begin(
+            &mut download.buffer,
+            control.locks(),
+            Trailer::new(control, has_roles),
+            download.nodes.len(),
+        );
         download.broadcast(&Body::Keep, &mut outputs);
         self.downloads.insert(id, download);
         self.reply_or_fetch(id, &mut outputs);

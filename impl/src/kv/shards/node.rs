@@ -18,7 +18,7 @@ use super::record::RecordsByGroup;
 use super::replica::{Entry, Replica};
 use super::validate::{is_for_shards, is_possible, unsupported};
 use super::{Answer, Bug, Bundle, Config, Group, MAX_SHARDS, Message, Origin, Record, ShardId, is_local, route};
-use crate::kv::node::WallClock;
+use crate::kv::node::{Host, Hosted};
 use crate::kv::{self, Call, Outcome, RaftNode, Rejection, Request, Response};
 use crate::raft;
 use crate::replicated::{self, Fingerprint, Operation, Prepared, ReplicatedLog, Service, Status, Task};
@@ -155,9 +155,9 @@ impl Core for Node {
     }
 }
 
-impl WallClock for Node {
-    fn set_times(&mut self, epoch: Duration, restore_lock_delay: Duration) {
-        self.control.node.set_times(epoch, restore_lock_delay);
+impl Hosted for Node {
+    fn set_host(&mut self, host: Host) {
+        self.control.node.set_host(host);
     }
 }
 
@@ -312,7 +312,7 @@ impl Node {
     /// Takes a step: runs `work`, then the work that it has deferred, and sends the bundles.
     fn run<T>(&mut self, now: Time, effects: &mut Effects<Self>, work: impl FnOnce(&mut Self, &mut Step) -> T) -> T {
         self.now = now;
-        let mut step = Step::new(self.settings.clone(), now, self.control.node.epoch(), self.ticks, effects);
+        let mut step = Step::new(self.settings.clone(), now, self.control.node.host().epoch, self.ticks, effects);
         let result = work(self, &mut step);
         self.run_deferred_work(&mut step);
         if step.checks_invariants() {

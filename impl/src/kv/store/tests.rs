@@ -251,10 +251,10 @@ impl Model {
         let rest = (events, self.event_bytes(), self.oldest, &store.members, store.limits, &store.tail);
         assert_eq!(postcard::to_allocvec(store).unwrap(), postcard::to_extend(&rest, front.clone()).unwrap());
 
-        // The file has version 3, and ends without a sequencer and without locks.
-        let mut file = [&b"PMKVSNAP"[..], &[3], &front, &[0, 0]].concat();
+        // The file has version 3, and ends without a sequencer, locks, a lineage and roles.
+        let mut file = [&b"PMKVSNAP"[..], &[3], &front, &[0; 4]].concat();
         file.extend(crc32fast::hash(&file).to_le_bytes());
-        assert_eq!(crate::kv::backup::encode(store), file);
+        assert_eq!(crate::kv::backup::encode(store, false), file);
     }
 }
 

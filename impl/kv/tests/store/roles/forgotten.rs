@@ -46,6 +46,32 @@ async fn a_directory_that_has_had_roles_needs_them_until_they_are_turned_off() {
 }
 
 #[tokio::test]
+async fn a_restore_needs_the_roles_of_its_snapshot_at_its_preparation_and_at_each_start() {
+    for shards in ["", "--shards 2"] {
+        let (authority, at) = (Authority::new(), address());
+        let shell = Shell::new(std::slice::from_ref(&at));
+        std::fs::write(shell.directory.path().join("roles"), "app read,write a/").unwrap();
+        let tls = save(&shell, "node", &authority.issue("node-1"));
+        let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {tls} {shards}");
+        let mut running = shell.start(&format!("{serve} --roles roles"));
+        shell.kv(&format!("snapshot save saved {tls}")).await;
+        running.stop(Signal::KILL).await;
+        shell.kv("snapshot save salvaged --from proofmark-data").await;
+
+        for file in ["saved", "salvaged"] {
+            let restore = format!("{serve} --init --restore {file}");
+            assert_has(&shell.run(&format!("{restore} --data-dir new"), 2).await, "is of a cluster with roles");
+            shell.run(&format!("{restore} --data-dir open-{file} --roles-insecure"), 0).await;
+            shell.run(&format!("{restore} --data-dir of-{file} --roles roles"), 0).await;
+            assert_has(
+                &shell.run(&format!("{serve} --data-dir of-{file}"), 2).await,
+                "belongs to a cluster with roles",
+            );
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_new_node_without_the_roles_of_its_peers_stops_for_good() {
     let authority = Authority::new();
     let mut cluster = Cluster::start(Protocol::Raft, 3, |node| {

@@ -19,7 +19,7 @@ fn store(keys: impl Iterator<Item = u16>) -> Store {
 
 fn file_of(stores: &[Store], missing: &[u16]) -> Vec<u8> {
     let (mut writer, mut file) = (Writer::default(), Vec::new());
-    writer.begin(&mut file, &Locks::default(), None, stores.len());
+    writer.begin(&mut file, &Locks::default(), Trailer::default(), stores.len());
     for store in stores {
         let mut next = Some(Bytes::new());
         while let Some(first) = next {
@@ -75,7 +75,7 @@ fn a_founder_needs_memory_only_for_its_own_replicas() {
 #[test]
 fn a_file_without_shards_needs_memory_for_all_keys() {
     let store = store(0..200);
-    let file = backup::encode(&store);
+    let file = backup::encode(&store, false);
     assert_eq!(load(&file, Some(&founder(1)), 4 * store.size()).unwrap().store.keys, store.keys);
     for memory_bytes in [0, file.len() as u64, store.size()] {
         let error = load(&file, Some(&founder(1)), memory_bytes).unwrap_err();

@@ -219,7 +219,8 @@ impl Node {
     fn run_continuation(&mut self, id: u64, continuation: Continuation, step: &mut Step) {
         match continuation {
             Continuation::Download(attempt, nodes) => {
-                self.backups.start(step.now, id, attempt, nodes, self.control.node.store()).send(step);
+                let control = &self.control.node;
+                self.backups.start(step.now, id, attempt, nodes, control.store(), control.host().has_roles).send(step);
             }
             Continuation::Write(_, call) if self.control.lacks_session(&call) => {
                 step.reply(Reply::Done { id, output: Err(Rejection::SessionExpired) });

@@ -1,0 +1,32 @@
+//! The facts that a node learns from the process that runs it, since a core has no clock and no listener.
+
+use super::Node;
+use std::time::Duration;
+
+/// The facts about a node's process. Without a driver, they are zero.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::kv) struct Host {
+    /// The time since 1970 at which the node's own time began.
+    pub(in crate::kv) epoch: Duration,
+    /// The time after a restore in which the node grants no lock.
+    pub(in crate::kv) restore_lock_delay: Duration,
+    /// Whether its clients have roles. Its snapshot files record that.
+    pub(in crate::kv) has_roles: bool,
+}
+
+/// A node with or without shards.
+pub(in crate::kv) trait Hosted {
+    fn set_host(&mut self, host: Host);
+}
+
+impl<L> Hosted for Node<L> {
+    fn set_host(&mut self, host: Host) {
+        self.host = host;
+    }
+}
+
+impl<L> Node<L> {
+    pub(in crate::kv) fn host(&self) -> Host {
+        self.host
+    }
+}
