@@ -160,15 +160,13 @@ async fn used_directory() -> tempfile::TempDir {
 async fn used_directory_with(options: &wal::Options) -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
     Storage::create::<Vec<u8>>(directory.path(), options.clone(), &Identity::default(), &[]).unwrap();
-    let storage = Storage::open(directory.path(), options.clone()).unwrap();
-    let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
-    let handle = driver.handle();
-    let client = async {
-        for record in ["first", "second", "third"] {
-            handle.call(record.repeat(100).into()).await.unwrap();
-        }
-    };
-    driver.run(Lossy, client).await.unwrap();
+    // The records of one run could share a frame.
+    for record in ["first", "second", "third"] {
+        let storage = Storage::open(directory.path(), options.clone()).unwrap();
+        let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
+        let handle = driver.handle();
+        driver.run(Lossy, async { _ = handle.call(record.repeat(100).into()).await.unwrap() }).await.unwrap();
+    }
     directory
 }
 

@@ -138,6 +138,23 @@ async fn the_lineage_of_a_snapshot_file_passes_to_its_restore() {
     .await;
 }
 
+#[tokio::test]
+async fn a_snapshot_file_keeps_its_need_for_roles() {
+    let files = [("raft", "", 0x640d_24a3), ("shards", "--shards 2", 0x6d52_16db)];
+    run_all(files.map(async |(name, flags, lineage)| {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        copy_folder(&sample("lineage"), shell.directory.path());
+        let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {flags}");
+        let restore = format!("{serve} --restore {name}-with-roles.snapshot");
+        assert!(shell.run(&format!("{restore} --init"), 2).await.contains("is of a cluster with roles"));
+
+        let node = shell.start(&format!("{restore} --roles-insecure"));
+        assert_has_lineage(&shell, &connect(&at, &node).await, "red", lineage).await;
+    }))
+    .await;
+}
+
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_restored_directory_keeps_its_lineage_and_its_need_for_roles() {
