@@ -58,10 +58,12 @@ impl Fence {
     async fn enter(&self) -> Result<Inside> {
         let sequencer =
             self.sequencer.ok_or_else(|| usage("no sequencer; run this within `lock`, or give --sequencer"))?;
-        let holder = Holder::with_sequencer(sequencer);
+        let holder = Holder::with_sequencer(sequencer)?;
         let mut fence = fence::Fence::new(&self.file);
         if let Some(holder) = &holder {
             fence = fence.for_lock(&holder.lock, holder.issuer);
+        } else if let Some(lock) = holder::lock_of(sequencer) {
+            fence.check_lock(&lock).map_err(failure)?;
         }
 
         let inside = match fence.enter(sequencer) {
@@ -71,12 +73,7 @@ impl Fence {
             }
             result => result,
         };
-        let inside = inside.map_err(|error| match error {
-            FenceError::Stale(stale) => Failure(Exit::Stale, format!("{stale}; the command was not run")),
-            FenceError::OtherLock { .. } => Failure(Exit::Stale, error.to_string()),
-            FenceError::Format(_) => usage(error.to_string()),
-            _ => Failure(Exit::Io, error.to_string()),
-        })?;
+        let inside = inside.map_err(failure)?;
         // The command and its children inherit this copy.
         fcntl(inside.file(), FcntlArg::F_DUPFD(FIRST_DESCRIPTOR)).map_err(io::Error::from)?;
         Ok(inside)
@@ -99,7 +96,9 @@ impl Fence {
             }
             Err(Failure(_, cause)) => Err(Failure(
                 Exit::NoCluster,
-                format!("{missing}, and the lock could not be confirmed: {cause}; try again, or give --create once"),
+                format!(
+                    "{missing}, and the lock could not be confirmed: {cause}; check the path, or give --create once"
+                ),
             )),
         }
     }
@@ -131,6 +130,15 @@ impl Fence {
             }
             result => result,
         }
+    }
+}
+
+fn failure(error: FenceError) -> Failure {
+    match error {
+        FenceError::Stale(stale) => Failure(Exit::Stale, format!("{stale}; the command was not run")),
+        FenceError::OtherLock { .. } => Failure(Exit::Stale, error.to_string()),
+        FenceError::Format(_) | FenceError::OwnerFormat(_) => usage(error.to_string()),
+        _ => Failure(Exit::Io, error.to_string()),
     }
 }
 

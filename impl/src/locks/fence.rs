@@ -77,6 +77,9 @@ pub enum FenceError {
     /// The file is not a fence, or is damaged. It was not changed.
     #[error("{0} is not the file of a fence, or is damaged; for a new fence, name a new file")]
     Format(PathBuf),
+    /// The file that names the fence's lock and cluster is damaged. Nothing was changed.
+    #[error("{0} does not name the owner of a fence; move it away, and the next holder becomes the owner")]
+    OwnerFormat(PathBuf),
     /// The file is missing or empty. It may have been lost, so the fence cannot tell whether a sequencer is stale.
     #[error("{0} is missing or empty; check the path, or let the current holder call `enter_or_create`")]
     Missing(PathBuf),
@@ -109,6 +112,23 @@ impl Fence {
     #[must_use]
     pub fn for_lock(self, name: &str, issuer: Issuer) -> Self {
         Self { owner: Some(Owner { lock: name.to_owned(), issuer }), ..self }
+    }
+
+    /// Checks the name of a lock for a holder that does not know its cluster, and so cannot call [`Self::for_lock`].
+    ///
+    /// # Errors
+    /// If the fence belongs to a lock of another name, or its owner cannot be read.
+    pub fn check_lock(&self, name: &str) -> Result<(), FenceError> {
+        // The owner of an earlier fence in this place does not count.
+        if !self.path.metadata().is_ok_and(|metadata| metadata.len() > 0) {
+            return Ok(());
+        }
+        match Owner::read(&self.path)? {
+            Some(Owner { lock, issuer }) if lock != name => {
+                Err(FenceError::OtherLock { path: self.path.clone(), lock, issuer })
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Waits until nobody is inside, and admits a sequencer unless it is stale. It is durable before this returns.

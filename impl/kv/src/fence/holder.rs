@@ -36,10 +36,12 @@ impl Holder {
     }
 
     /// Returns the holder that the environment describes, if it has this sequencer.
-    pub(super) fn with_sequencer(sequencer: u64) -> Option<Self> {
-        let issuer = env::var(CLUSTER).ok()?.parse().ok()?;
-        let holder = Self { lock: env::var(LOCK).ok()?, issuer, sequencer: env::var(SEQUENCER).ok()?.parse().ok()? };
-        (holder.sequencer == sequencer).then_some(holder)
+    pub(super) fn with_sequencer(sequencer: u64) -> Result<Option<Self>> {
+        let Some((lock, cluster)) = lock_of(sequencer).zip(env::var_os(CLUSTER)) else { return Ok(None) };
+        let issuer = cluster.to_str().and_then(|text| text.parse().ok());
+        let issuer =
+            issuer.ok_or_else(|| usage(format!("{CLUSTER} names no cluster; pass on the value from `lock`")))?;
+        Ok(Some(Self { lock, issuer, sequencer }))
     }
 
     /// Asks the cluster whether this is still the holder. If so, no fence has seen a later one.
@@ -57,6 +59,12 @@ impl Holder {
         let is_same_lineage = issuer.lineage.zip(self.issuer.lineage).is_none_or(|(found, own)| found == own);
         Ok(has_sequencer && issuer.cluster == self.issuer.cluster && is_same_lineage)
     }
+}
+
+/// Returns the name of the lock in the environment, if its holder has this sequencer.
+pub(super) fn lock_of(sequencer: u64) -> Option<String> {
+    let of_holder: u64 = env::var(SEQUENCER).ok()?.parse().ok()?;
+    if of_holder == sequencer { env::var(LOCK).ok() } else { None }
 }
 
 const LOCK: &str = "PROOFMARK_LOCK";

@@ -209,7 +209,14 @@ async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     for other in [format!("{second} a"), format!("{second} a"), format!("{first} b")] {
         assert_has(&shell.run(&format!("{other} {fence}"), 77).await, "f is the fence of lock \"a\" of cluster");
     }
+    // The holder has passed on only some of its variables.
+    let enter = format!("'{PROGRAM}' fence f -- true");
+    let without_cluster = format!("-- env -u PROOFMARK_LOCK_CLUSTER {enter}");
+    assert_has(&shell.run(&format!("{first} b {without_cluster}"), 77).await, "f is the fence of lock \"a\"");
+    let empty = shell.run(&format!("{first} b -- env PROOFMARK_LOCK_CLUSTER= {enter}"), 2).await;
+    assert_has(&empty, "PROOFMARK_LOCK_CLUSTER names no cluster");
     assert_eq!(fs::read(&file).unwrap(), before);
+    shell.run(&format!("{first} a {without_cluster}"), 0).await;
     shell.run(&format!("{first} a {fence}"), 0).await;
 
     fs::remove_file(file).unwrap();

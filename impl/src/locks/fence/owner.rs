@@ -20,7 +20,7 @@ impl Owner {
     pub(super) fn read(fence: &Path) -> Result<Option<Self>, FenceError> {
         let path = path_of(fence)?;
         match fs::read(&path) {
-            Ok(text) => Self::parse(&text).map(Some).ok_or(FenceError::Format(path)),
+            Ok(text) => Self::parse(&text).map(Some).ok_or(FenceError::OwnerFormat(path)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(FenceError::Io(path, error)),
         }
