@@ -28,6 +28,7 @@ fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
         bank.kill(&mut program);
         bank.audit();
     }
+    bank.assert_wrong_databases_are_refused();
 }
 
 struct Bank {
@@ -80,6 +81,25 @@ impl Bank {
         assert!(mistyped.output().contains(expected), "{}", mistyped.output());
     }
 
+    fn assert_wrong_databases_are_refused(&self) {
+        let [east, west] = &self.servers;
+        let refusal = |other: String| {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_bank"));
+            let mut program =
+                Process::start(command.args(["decisions", &east.url(), &other, "5"]), self.directory.path());
+            assert!(!program.wait().success());
+            program.output()
+        };
+        let before = transfers(east);
+
+        let output = refusal(west.url().replace("/west", "/postgres"));
+        assert!(output.contains("east has transfers, but postgres has no accounts"), "{output}");
+        west.execute("UPDATE accounts SET balance = balance + 1 WHERE id = 0");
+        let output = refusal(west.url());
+        assert!(output.contains("the total is 200001, not 200000"), "{output}");
+        assert_eq!(transfers(east), before);
+    }
+
     fn assert_directory_is_locked(&self) {
         let mut second = self.start(0);
         assert!(!second.wait().success());
@@ -88,7 +108,8 @@ impl Bank {
 
     /// Lets the program recover, and compares the servers with each other and with all that it has reported.
     fn audit(&self) {
-        assert_eq!(self.start(0).finish(), format!("total {TOTAL}\n"));
+        let output = self.start(0).finish();
+        assert!(output.ends_with(&format!("total {TOTAL}\n")), "{output}");
         let balances = self.servers.iter().flat_map(|server| server.query("SELECT balance FROM accounts"));
         assert_eq!(balances.sum::<i64>(), TOTAL);
         for server in &self.servers {

@@ -36,7 +36,7 @@ pub enum Error {
     OtherResource,
 
     /// The address has led to two different databases.
-    #[error("the address now leads to {found}, but first led to {expected}; correct it, or restart the program")]
+    #[error("the address now leads to {found}, but first led to {expected}; correct the address")]
     OtherDatabase {
         /// The database of the first connection.
         expected: String,

@@ -2,8 +2,8 @@
 
 mod accounts;
 
-use accounts::ACCOUNTS;
-use proofmark_impl::coordinator::postgres::tokio_postgres::Config;
+use accounts::{ACCOUNTS, BALANCE};
+use proofmark_impl::coordinator::postgres::tokio_postgres::{Client, Config};
 use proofmark_impl::coordinator::postgres::{self, Postgres};
 use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
 use std::process::ExitCode;
@@ -12,6 +12,9 @@ use tokio::task::JoinSet;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
+    // The coordinator reports in this way why it has to wait for a server.
+    tracing_subscriber::fmt().with_writer(std::io::stderr).init();
+
     match run().await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -26,12 +29,15 @@ async fn run() -> Result<(), ResourceError> {
     let [directory, first, second, transfers] = &arguments[..] else { return Err(USAGE.into()) };
     let transfers: usize = transfers.parse().map_err(|_| USAGE)?;
 
+    let databases = [Database::connect(first).await?, Database::connect(second).await?];
+    open_accounts(&databases).await?;
     let mut resources = Resources::new();
-    let banks = [add_bank(&mut resources, first).await?, add_bank(&mut resources, second).await?];
+    let banks = databases.map(|database| resources.add(&database.name, Postgres::new(database.config)));
 
     let coordinator = Coordinator::open(directory, &resources, Options::default()).await?;
     coordinator.resolve().await?;
     check_no_lost_log(&banks).await?;
+    checked_total(&banks).await?;
 
     let mut clients = JoinSet::new();
     for client in 0..CLIENTS {
@@ -43,16 +49,50 @@ async fn run() -> Result<(), ResourceError> {
     }
 
     coordinator.resolve().await?;
-    println!("total {}", accounts::total(banks[0].resource()).await? + accounts::total(banks[1].resource()).await?);
+    println!("total {}", checked_total(&banks).await?);
     Ok(coordinator.close().await?)
 }
 
-/// Each resource has the name of its database, so a mix-up of the addresses cannot give that name to other data.
-async fn add_bank(resources: &mut Resources, url: &str) -> Result<Participant<Postgres>, ResourceError> {
-    let config: Config = url.parse().map_err(postgres::Error::from)?;
-    let name = config.get_dbname().ok_or("each URL must name its database")?.to_owned();
-    accounts::create(&config).await?;
-    Ok(resources.add(&name, Postgres::new(config)))
+struct Database {
+    /// The name of the database and of its resource, so that a mix-up of the addresses cannot give it to other data.
+    name: String,
+    config: Config,
+    client: Client,
+}
+
+impl Database {
+    async fn connect(url: &str) -> Result<Self, ResourceError> {
+        let config: Config = url.parse().map_err(postgres::Error::from)?;
+        let name = config.get_dbname().ok_or("each URL must name its database")?.to_owned();
+        let client = accounts::connect(&config).await.map_err(|error| format!("database {name}: {error}"))?;
+        Ok(Self { name, config, client })
+    }
+}
+
+/// Opens the missing accounts, unless transfers show that a database without them is the wrong one.
+async fn open_accounts([first, second]: &[Database; 2]) -> Result<(), ResourceError> {
+    if first.name == second.name {
+        return Err(format!("both databases are named {}; give them different names", first.name).into());
+    }
+    for (used, new) in [(first, second), (second, first)] {
+        if accounts::has_transfers(&used.client).await? == Some(true)
+            && accounts::has_transfers(&new.client).await?.is_none()
+        {
+            return Err(format!("{} has transfers, but {} has no accounts; check its URL", used.name, new.name).into());
+        }
+    }
+    accounts::create(&first.client).await?;
+    Ok(accounts::create(&second.client).await?)
+}
+
+/// Returns the money of both banks, and fails if that has changed. No transfer may be under way.
+async fn checked_total(banks: &[Participant<Postgres>; 2]) -> Result<i64, ResourceError> {
+    let total = accounts::total(banks[0].resource()).await? + accounts::total(banks[1].resource()).await?;
+    let expected = 2 * i64::from(ACCOUNTS) * BALANCE;
+    if total != expected {
+        return Err(format!("the total is {total}, not {expected}; check that the databases belong together").into());
+    }
+    Ok(total)
 }
 
 /// A coordinator leaves the branches of other logs alone. This program is the only one that moves this money, so such a
