@@ -127,8 +127,13 @@ impl<A: CheckableActor, C, H: CheckableHistory> Actors<A, C, H> {
 
     /// Reports a state without an enabled action as a deadlock, unless it satisfies this condition. A message that its
     /// receiver ignores enables no action, except on an ordered network.
+    ///
+    /// # Panics
+    /// If the model has such a condition already.
     #[must_use]
+    #[track_caller]
     pub fn ends_only_if(self, condition: fn(&ActorModelState<A, H>) -> bool) -> Self {
+        assert!(self.may_end.is_none(), "a model can have only one `ends_only_if`");
         Self { may_end: Some(condition), ..self }
     }
 

@@ -115,8 +115,13 @@ impl<M: Model> Adapted<M> {
     }
 
     /// Reports a state without an enabled action as a deadlock, unless it satisfies this condition.
+    ///
+    /// # Panics
+    /// If the model has such a condition already.
     #[must_use]
+    #[track_caller]
     pub fn ends_only_if(self, condition: fn(&M::State) -> bool) -> Self {
+        assert!(self.may_end.is_none(), "a model can have only one `ends_only_if`");
         Self { may_end: Some(condition), ..self }
     }
 

@@ -67,7 +67,8 @@ fn driver(case: &Case, threads: usize) -> Driver<Counters, Values> {
         Mode::Choice => driver.may_choose(
             |&requested, &other| matches!(requested, Action::Increment(counter) if other == Action::Reset(counter)),
         ),
-        Mode::Internal | Mode::Unobserved => driver.internal(|&action| action == Action::Reset(0)),
+        Mode::Internal => driver.internal(|&action| action == Action::Reset(0)),
+        Mode::Unobserved => driver.internal(|&action| action == Action::Reset(0)).accept(["unseen-internal:Reset"]),
         Mode::Sample => driver.sample(SAMPLE_STEPS),
     }
 }

@@ -1,5 +1,6 @@
 //! Parts for the other crates of proofmark. They are not public API.
 
+pub mod gaps;
 pub mod output;
 pub mod panic_hook;
 pub mod panic_text;
@@ -20,4 +21,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 #[inline]
 pub fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Stores a closure of a test. A second one would silently drop the checks of the first.
+///
+/// # Panics
+/// If the test has called this method before.
+#[track_caller]
+pub fn set_once<T>(slot: &mut Option<T>, method: &str, value: T) {
+    assert!(slot.is_none(), "a test can have only one {method}");
+    *slot = Some(value);
 }

@@ -1,5 +1,6 @@
 //! The limits and options of a check.
 
+use crate::internal::gaps::Accepted;
 use crate::internal::store::is_valid_name;
 use proofmark_check::Options;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use std::time::Duration;
 /// on those that leave the bound. A random walk does not expand the state in which it reaches its length.
 ///
 /// Each `sometimes` property needs an example within the bound, and each expected failure must occur there. A liveness
-/// property needs a state there that satisfies its goal, and passes with the warning that it is only partly tested.
+/// property needs a state there that satisfies its goal. A behaviour may still violate it beyond the bound.
 ///
 /// ```
 /// # use proofmark_engine::{Config, check};
@@ -66,6 +67,7 @@ pub struct Config {
     pub(crate) forbids_deadlock: bool,
     pub(crate) name: Option<String>,
     pub(crate) expected_failures: Vec<String>,
+    pub(crate) accepted: Accepted,
     /// Whether the crate of the test is optimised. Only `check!` can find out that it is not.
     pub(crate) is_optimised: bool,
     /// Whether that crate is built with `panic = "abort"`.
@@ -85,6 +87,7 @@ impl Config {
             forbids_deadlock: false,
             name: None,
             expected_failures: Vec::new(),
+            accepted: Accepted::default(),
             is_optimised: true,
             panics_abort: false,
         }
@@ -303,6 +306,13 @@ impl Config {
     /// The example of [`check!`](crate::check) uses it.
     pub fn expect_failure(mut self, property: &str) -> Self {
         self.expected_failures.push(property.to_owned());
+        self
+    }
+
+    /// Accepts these gaps, such as `partly-tested:NAME` for a liveness property that the model's boundary leaves partly
+    /// tested. A test with a gap fails, and prints the call that accepts it. Several calls add up.
+    pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        self.accepted.extend(gaps);
         self
     }
 

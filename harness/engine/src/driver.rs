@@ -45,10 +45,11 @@ pub use coverage::Coverage;
 pub use error::{Error, Result};
 
 use crate::internal::isolation::Journal;
+use crate::internal::link::code::{Create, Perform};
 use crate::internal::link::roles::{Predicate, Role};
 use crate::internal::link::{Link, child, test};
 use proofmark_check::internal::{action_of, erase_action, state_of};
-use proofmark_child::internal::Reminder;
+use proofmark_child::internal::{Reminder, set_once};
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
 use std::marker::PhantomData;
@@ -62,8 +63,8 @@ use std::time::Duration;
 /// A driver needs [`create`](Self::create) and [`perform`](Self::perform), and usually [`agree`](Self::agree). An error
 /// or a panic in one of these fails the test. Each run has code of its own, which stays on one thread.
 ///
-/// Several calls of `agree`, `accept_panic`, `pin_file` or a method that selects actions add up. A later `create`, `perform`
-/// or `runtime` replaces the earlier one, and the result says so.
+/// Several calls of `agree`, `accept`, `accept_panic`, `pin_file` or a method that selects actions add up. A second
+/// `create`, `perform` or `runtime` panics.
 #[must_use = "call `assert_ok`"]
 pub struct Driver<M, C> {
     link: Link,
@@ -74,11 +75,13 @@ pub struct Driver<M, C> {
 /// # The code
 impl<M: Checkable, C: 'static> Driver<M, C> {
     /// Sets how to create the code for an initial state of the model. Every run calls it, and drops the code at its end.
+    #[track_caller]
     pub fn create(self, create: impl Fn(&M::State) -> Result<C> + Send + Sync + 'static) -> Self {
         self.create_async(async move |initial| create(initial))
     }
 
     /// Sets how the code performs an action. The [`Step`] checks what it returns.
+    #[track_caller]
     pub fn perform(
         self,
         perform: impl Fn(&mut C, &M::Action, &mut Step<'_, M>) -> Result + Send + Sync + 'static,
@@ -93,31 +96,29 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     }
 
     /// Like [`create`](Self::create), with an async closure.
+    #[track_caller]
     pub fn create_async(mut self, create: impl AsyncFn(&M::State) -> Result<C> + Send + Sync + 'static) -> Self {
-        if self.link.code.create.is_some() {
-            self.link.code.replaced.insert("create");
-        }
         let create = Arc::new(create);
-        self.link.code.create = Some(Arc::new(move |initial| {
+        let erased: Arc<Create> = Arc::new(move |initial| {
             let create = Arc::clone(&create);
             Box::pin(async move { Ok(Box::new(create(state_of::<M>(initial)).await?) as Box<dyn Any>) })
-        }));
+        });
+        set_once(&mut self.link.code.create, "`create`", erased);
         self
     }
 
     /// Like [`perform`](Self::perform), with an async closure.
+    #[track_caller]
     pub fn perform_async(
         mut self,
         perform: impl AsyncFn(&mut C, &M::Action, &mut Step<'_, M>) -> Result + Send + Sync + 'static,
     ) -> Self {
-        if self.link.code.perform.is_some() {
-            self.link.code.replaced.insert("perform");
-        }
         let perform = Arc::new(perform);
-        self.link.code.perform = Some(Arc::new(move |code, action, filter| {
+        let erased: Arc<Perform> = Arc::new(move |code, action, filter| {
             let perform = Arc::clone(&perform);
             Box::pin(async move { perform(typed(code), action_of::<M>(action), &mut Step::new(filter)).await })
-        }));
+        });
+        set_once(&mut self.link.code.perform, "`perform`", erased);
         self
     }
 
@@ -166,21 +167,19 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     /// #   .walk_steps(100)
     ///     .assert_ok();
     /// ```
+    #[track_caller]
     pub fn runtime(
         mut self,
         block_on: impl Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync + 'static,
     ) -> Self {
-        if self.link.code.runtime.is_some() {
-            self.link.code.replaced.insert("runtime");
-        }
-        self.link.code.runtime = Some(Arc::new(block_on));
+        set_once(&mut self.link.code.runtime, "`runtime`", Arc::new(block_on));
         self
     }
 
     /// Accepts the panics whose message or place contains this text, if they do not unwind out of the driver's closures.
     /// An empty text accepts all of those.
     ///
-    /// By default, the panic of a task or a thread fails its run, and one that a call catches gets a warning.
+    /// By default, a panic fails its run, even if it ends only a task or a thread, or if the code catches it.
     ///
     /// ```
     /// # use {proofmark_engine::drive, stateright::Model};
@@ -410,7 +409,8 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     }
 
     /// Requires that the code refuses what the model forbids. The closure lists actions for a state, and those that are
-    /// not enabled there are requested too. `perform` must then return an error, and the state must stay the same.
+    /// not enabled there are requested too. `perform` must then return an error that
+    /// [`refuses_with`](Self::refuses_with) names, and the state must stay the same.
     ///
     /// Do not list an action where the model disables it only to stay small.
     ///
@@ -461,9 +461,14 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         self
     }
 
-    /// Counts an error for a forbidden action as a refusal only if its `Debug` text contains this one, or that of
-    /// another call. By default every error counts, also one that the test's own code returns.
+    /// Counts an error for a forbidden action as a refusal if its `Debug` text contains this one. Any other error fails
+    /// the test, since it may come from the test's own code. Call it once for each kind of refusal.
+    ///
+    /// # Panics
+    /// If the text is blank, since every error would then count.
+    #[track_caller]
     pub fn refuses_with(mut self, text: &str) -> Self {
+        assert!(!text.trim().is_empty(), "`refuses_with` needs a part of the error's `Debug` text");
         self.link.code.refusals.expected.push(text.to_owned());
         self
     }
@@ -604,10 +609,16 @@ impl<M, C> Driver<M, C> {
         self
     }
 
+    /// Accepts these gaps, such as `unseen-internal:Compact` for an internal action that no run has shown. A test with a
+    /// gap fails, and prints the call that accepts it.
+    pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        self.link.config.accepted.extend(gaps);
+        self
+    }
+
     /// Checks the model's properties, and tests the code: first in a tour of all transitions, then in random walks.
     ///
-    /// If a pass is much weaker than it looks, it prints a warning that `cargo test` does not hide. A failure names a
-    /// page that shows its steps, and a command that repeats only them with `PROOFMARK_PIN`.
+    /// A failure names a page that shows its steps, and a command that repeats only them with `PROOFMARK_PIN`.
     ///
     /// # Panics
     /// Unless the code conforms. The message starts with the model's name and one of these:
@@ -618,6 +629,8 @@ impl<M, C> Driver<M, C> {
     /// | `violates` | The model violates one of its own properties. |
     /// | `is incomplete` | The tour or the check of the model was cut short. |
     /// | `is vacuous` | A kind of action never ran, the code refused everything, or the comparisons accept everything. |
+    ///
+    /// A gap that the test does not [accept](Self::accept) also causes one of the last two.
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
         let link = self.into_link();

@@ -19,7 +19,7 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub use proofmark_child::internal::output;
+pub use proofmark_child::internal::{gaps, output, set_once};
 pub(crate) use proofmark_child::internal::{repeat, reservation};
 
 use crate::Config;

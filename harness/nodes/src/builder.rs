@@ -8,7 +8,9 @@ use crate::clock::{TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
 use crate::{Coverage, Fault, Network, Start, search};
+use proofmark_child::internal::gaps::Accepted;
 use proofmark_child::internal::repeat::test_name;
+use proofmark_child::internal::set_once;
 use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;
@@ -86,6 +88,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             max_memory: None,
             pins: Vec::new(),
             known_failures: Vec::new(),
+            accepted: Accepted::default(),
         };
         Self { test, types: PhantomData }
     }
@@ -275,6 +278,13 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
+    /// Accepts these gaps, such as `ineffective-fault:Restart` for a fault that never had an effect. A test with a gap
+    /// fails, and prints the call that accepts it.
+    pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        self.test.accepted.extend(gaps);
+        self
+    }
+
     /// Searches for a failure, and prints and returns what it has tested. With `PROOFMARK_PIN`, it repeats only that
     /// saved failure.
     ///
@@ -305,10 +315,4 @@ impl<N, S> Nodes<N, S> {
 
 fn into_typed<T: 'static>(erased: Box<dyn Any>) -> T {
     *erased.downcast().expect(ERASED)
-}
-
-#[track_caller]
-fn set_once<T>(slot: &mut Option<T>, method: &str, value: T) {
-    assert!(slot.is_none(), "a test can have only one {method}");
-    *slot = Some(value);
 }

@@ -1,4 +1,4 @@
-//! The totals of a search, and whether it has tested anything.
+//! The totals of a search, whether it has tested anything, and its gaps.
 
 use crate::Fault;
 use crate::checker::{Purpose, Witnesses};
@@ -6,6 +6,10 @@ use crate::measure::{Failover, MAX_TIMEOUTS, Measures};
 use crate::run::{Failed, Finished, Source};
 use crate::test::Test;
 use proofmark_check::text::{count, plural};
+use proofmark_child::internal::gaps::{
+    FEW_DECISIONS, Gap, INEFFECTIVE_FAULT, LAGGING_MEMBER, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH,
+    PARTLY_JUDGED,
+};
 use std::fmt;
 use std::time::Duration;
 
@@ -24,7 +28,7 @@ pub struct Coverage {
     /// The median time from the crash of a leader to the next decision, if messages take no time. A tick counts as a
     /// millisecond. It needs [`Nodes::leaders`](crate::Nodes::leaders).
     pub failover: Option<Duration>,
-    /// Clauses about the ways in which the pass is weaker than it looks.
+    /// A line for each gap that the test has [accepted](crate::Nodes::accept).
     pub reservations: Vec<String>,
     /// The other lines of its text.
     details: Vec<String>,
@@ -116,47 +120,62 @@ impl Tally {
         if reasons.is_empty() { None } else { Some(reasons.join("; ")) }
     }
 
+    /// Returns the promises of the test that its runs have not checked.
+    pub(crate) fn gaps(&self, test: &Test) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        if self.has_lagged {
+            gaps.push(LAGGING_MEMBER.gap("a member may lack decided values until a further proposal"));
+        }
+        if self.failover() == Some(Failover::Never) {
+            let nodes = plural(test.measured_size(), "node", "nodes");
+            let time = test.time_text(MAX_TIMEOUTS * test.longest_timeout);
+            gaps.push(NO_FAILOVER.gap(format!("with {nodes}, nothing is decided for {time} while the leader is down")));
+        }
+        if self.partly_judged_runs * 2 > self.passed {
+            gaps.push(PARTLY_JUDGED.gap("the model judged only a part of most runs"));
+        }
+
+        if test.has(Purpose::Decisions) && self.deciding_runs * 10 < self.passed {
+            let runs = plural(self.deciding_runs as usize, "run", "runs");
+            gaps.push(FEW_DECISIONS.gap(format!("only {runs} decided anything before the faults ended")));
+        }
+        for fault in Fault::ALL.into_iter().filter(|&fault| test.allows(fault) && self.faults[fault as usize] == 0) {
+            let name = format!("{fault:?}");
+            gaps.push(INEFFECTIVE_FAULT.gap_of(&name, format!("the fault `{name}` never had an effect")));
+        }
+        if self.stops == 0 && test.sizes.iter().any(|&size| test.max_stopped(size) > 0) {
+            let reason = "no node crashed permanently, although the test has `tolerated_failures`";
+            gaps.push(NO_PERMANENT_CRASH.gap(reason));
+        }
+        if self.known.iter().sum::<u64>() > self.passed {
+            gaps.push(MOSTLY_KNOWN_FAILURES.gap("most runs ended with a known failure"));
+        }
+        gaps
+    }
+
     pub(crate) fn coverage(&self, test: &Test) -> Coverage {
         let mut coverage = self.totals.clone();
         self.add_faults(test, &mut coverage);
         self.add_measures(test, &mut coverage);
 
-        if test.has(Purpose::Decisions) && self.deciding_runs * 10 < self.passed {
-            let runs = plural(self.deciding_runs as usize, "run", "runs");
-            coverage.reservations.push(format!("only {runs} decided anything before the faults ended"));
-        }
-        if self.has_lagged {
-            let line =
-                "a member may lack decided values until a further proposal; `catches_up_without_requests` shows how";
-            coverage.reservations.push(line.to_owned());
-        }
         if self.partly_judged_runs > 0 {
             let runs = plural(self.partly_judged_runs as usize, "run", "runs");
             let line = format!("the model judged only a part of {runs}, since crashes left too many possible states");
-            let is_common = self.partly_judged_runs * 2 > self.passed;
-            if is_common { coverage.reservations.push(line) } else { coverage.details.push(line) }
+            coverage.details.push(line);
         }
         for (text, &runs) in test.known_failures.iter().zip(&self.known) {
-            let line = format!("{} ended with the known failure {text:?}", plural(runs as usize, "run", "runs"));
-            if runs > self.passed { coverage.reservations.push(line) } else { coverage.details.push(line) }
+            let runs = plural(runs as usize, "run", "runs");
+            coverage.details.push(format!("{runs} ended with the known failure {text:?}"));
         }
         coverage
     }
 
     fn add_faults(&self, test: &Test, coverage: &mut Coverage) {
-        let mut counts = Vec::new();
-        for fault in Fault::ALL.into_iter().filter(|&fault| test.allows(fault)) {
-            match self.faults[fault as usize] {
-                0 => coverage.reservations.push(format!("the fault `{fault:?}` never had an effect")),
-                number => counts.push(format!("{fault:?} {}", count(number))),
-            }
-        }
+        let allowed = Fault::ALL.into_iter().filter(|&fault| test.allows(fault));
+        let effective = allowed.map(|fault| (fault, self.faults[fault as usize])).filter(|&(_, number)| number > 0);
+        let mut counts: Vec<_> = effective.map(|(fault, number)| format!("{fault:?} {}", count(number))).collect();
         if self.stops > 0 {
             counts.push(format!("permanent crashes {}", count(self.stops)));
-        } else if test.sizes.iter().any(|&size| test.max_stopped(size) > 0) {
-            coverage
-                .reservations
-                .push("no node crashed permanently, although the test has `tolerated_failures`".to_owned());
         }
         if !counts.is_empty() {
             coverage.details.push(format!("faults besides delays: {}", counts.join(", ")));
@@ -173,22 +192,17 @@ impl Tally {
             coverage.details.push(format!("with {nodes} and no faults, a decision takes {ratio:.1} messages"));
         }
 
+        if let Some(Failover::Nanos(nanos)) = self.failover() {
+            coverage.failover = Some(Duration::from_nanos(nanos));
+            let time = test.time_text(nanos);
+            coverage.details.push(format!("after a crash of the leader, the next decision takes {time}"));
+        }
+    }
+
+    /// Returns the median of the measured failovers.
+    fn failover(&self) -> Option<Failover> {
         let mut failovers: Vec<_> = self.measures.iter().filter_map(|measures| measures.failover).collect();
         failovers.sort_unstable();
-        match failovers.get(failovers.len() / 2) {
-            Some(&Failover::Nanos(nanos)) => {
-                coverage.failover = Some(Duration::from_nanos(nanos));
-                coverage
-                    .details
-                    .push(format!("after a crash of the leader, the next decision takes {}", test.time_text(nanos)));
-            }
-            Some(Failover::Never) => {
-                let time = test.time_text(MAX_TIMEOUTS * test.longest_timeout);
-                coverage
-                    .reservations
-                    .push(format!("with {nodes}, nothing is decided for {time} while the leader is down"));
-            }
-            None => {}
-        }
+        failovers.get(failovers.len() / 2).copied()
     }
 }

@@ -10,8 +10,8 @@ use crate::world::Setup;
 use crate::{Coverage, pin, report};
 use fastrand::Rng;
 use proofmark_check::text::count;
+use proofmark_child::internal::gaps::Refusal;
 use proofmark_engine::internal::environment::Environment;
-use proofmark_engine::internal::link::test::warn;
 use proofmark_engine::internal::page::with_pin_advice;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
@@ -35,7 +35,6 @@ pub(crate) fn run(mut test: Test) -> Coverage {
         search.run(&environment).map_err(|report| plain_lines(&report))
     });
     println!("The nodes pass {}", plain_lines(&coverage.to_string()));
-    warn(&coverage.reservations);
     coverage
 }
 
@@ -84,11 +83,17 @@ impl Search {
             self.round(jobs)?;
         }
 
-        let coverage = self.tally.coverage(test);
-        match self.tally.vacuity(test) {
-            Some(reason) => Err(report::vacuous(&format!("{reason}\nIt had {coverage}"))),
-            None => Ok(coverage),
+        let mut coverage = self.tally.coverage(test);
+        if let Some(reason) = self.tally.vacuity(test) {
+            return Err(report::vacuous(&format!("{reason}\nIt had {coverage}")));
         }
+        match test.accepted.check(&self.tally.gaps(test)) {
+            Ok(lines) => coverage.reservations = lines,
+            Err(Refusal { verdict, text }) => {
+                return Err(format!("The `Nodes` test is {}: {text}\nIt had {coverage}", verdict.name()));
+            }
+        }
+        Ok(coverage)
     }
 
     /// Tells nodes that never decide anything, which is most likely a mistake in the closures, from a bug.

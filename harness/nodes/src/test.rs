@@ -6,6 +6,7 @@ use crate::clock::TICK;
 use crate::links::AnyMessage;
 use crate::{Clock, Fault, Network};
 use proofmark_check::text::{duration, plural};
+use proofmark_child::internal::gaps::Accepted;
 use std::any::Any;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -55,6 +56,7 @@ pub(crate) struct Test {
     pub(crate) max_memory: Option<u64>,
     pub(crate) pins: Vec<PathBuf>,
     pub(crate) known_failures: Vec<String>,
+    pub(crate) accepted: Accepted,
 }
 
 /// The closures of [`Nodes`](crate::Nodes) that operate a node.

@@ -65,7 +65,8 @@ pub trait Generate<M: Checkable>: sealed::Sealed {
     /// These walks ignore the model's `within_boundary`, and an action need not be among its `actions`. It is requested
     /// unless `next_state` returns `None`. A failure is shrunk to fewer steps and to simpler arguments.
     ///
-    /// A later call replaces the earlier one, and the result says so.
+    /// # Panics
+    /// If the driver has a strategy already.
     #[must_use = "call `assert_ok`"]
     fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
     where
@@ -73,6 +74,7 @@ pub trait Generate<M: Checkable>: sealed::Sealed {
 }
 
 impl<M: Checkable, C> Generate<M> for Driver<M, C> {
+    #[track_caller]
     fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
     where
         S: Strategy<Value = M::Action, Tree: 'static>,

@@ -119,7 +119,8 @@
 //! A test of threads names the kind of its failure instead, such as `is not linearizable`.
 //!
 //! A pass returns its counts, and `cargo test -- --nocapture` shows them. They include *reservations*, which say what
-//! was not tested. If a pass is much weaker than it looks, the test prints a warning even without that option.
+//! was not tested. If a promise was not checked, `check!`, `drive!` and `Nodes` fail, and print the call of `accept`
+//! that names this *gap*. The other tools print a warning, even without that option.
 //!
 //! # Failures and pins
 //! A failure is saved in `.proofmark/counterexamples` in your package. Git ignores the files there. Three lines of the

@@ -6,6 +6,7 @@ mod discoveries;
 mod driver;
 mod early;
 mod failures;
+mod gaps;
 mod graph;
 mod kinds;
 mod models;

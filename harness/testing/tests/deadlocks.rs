@@ -66,6 +66,12 @@ fn an_adapted_model_names_the_states_in_which_it_may_end() {
 }
 
 #[test]
+#[should_panic(expected = "a model can have only one `ends_only_if`")]
+fn a_second_condition_for_the_end_is_refused() {
+    check!(Adapted::new(Ending).ends_only_if(|&state| state == 1).ends_only_if(|_| true));
+}
+
+#[test]
 fn an_actor_model_names_the_states_in_which_it_may_end() {
     let message = failure(|| check!(Player::rally(), Config::new().forbid_deadlock()));
     assert!(message.starts_with("Player violates `deadlock`"), "{message}");

@@ -15,7 +15,7 @@ mod verdicts;
 use proofmark_testing::nodes::{Coverage, Nodes};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Requires a pass without a warning.
+/// Requires a pass without a gap.
 #[track_caller]
 fn passes<N, S>(test: Nodes<N, S>) -> Coverage {
     let coverage = test.steps(STEPS).assert_ok();

@@ -4,6 +4,7 @@
 //! `ORACLE_SEEDS` sets the number of tables for each test.
 
 use fastrand::Rng;
+use proofmark_engine::internal::gaps::KINDS;
 use proofmark_engine::internal::link::{Link, Outcome, Replay, Verdict};
 use proofmark_testing::stateright::Model;
 use proofmark_testing::{Config, drive};
@@ -235,8 +236,9 @@ fn link(case: &Case, logs: &Logs) -> Link {
     let Case { views, checks_results, .. } = *case;
     let shared = Arc::new(case.clone());
     let logs = Arc::clone(logs);
-    // Asking the system for its memory would take longer than most tours.
+    // Asking the system for its memory would take longer than most tours. Random tables have all kinds of gaps.
     let mut driver = drive!(Table(case.clone()), Config::new().max_memory(u64::MAX))
+        .accept(KINDS.iter().map(|kind| kind.name))
         .create(move |&initial| Ok(Code::new(&shared, initial, &logs)))
         .perform(move |code, &action, step| {
             let result = code.perform(action).ok_or("refused")?;
@@ -265,7 +267,7 @@ fn link(case: &Case, logs: &Logs) -> Link {
     }
     if case.rows.iter().any(|row| !row.forbidden.is_empty()) {
         let rows = case.rows.clone();
-        driver = driver.try_forbidden(move |&state| rows[state].forbidden.clone());
+        driver = driver.try_forbidden(move |&state| rows[state].forbidden.clone()).refuses_with("refused");
     }
 
     if let Some(steps) = case.sample {

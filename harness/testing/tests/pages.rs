@@ -224,12 +224,12 @@ fn variables_set_the_seed_and_the_time() {
 }
 
 #[test]
-fn a_sample_that_the_variable_cuts_short_never_passes_silently() {
+fn a_sample_that_the_variable_cuts_short_says_so() {
     let output = Project::new().run("endless sample", &[("PROOFMARK_TIME_LIMIT", "300ms")]);
 
     // On a busy machine, the time may be over before the sample has tested anything.
     if !output.contains("Log is vacuous") {
-        assert_has(&output, &["1 passed", "passes, but", "PROOFMARK_TIME_LIMIT ended its sample after"]);
+        assert_has(&output, &["1 passed", "PROOFMARK_TIME_LIMIT ended the sample after"]);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unit_arg, reason = "the closures are shorter that way")]
 
+use proofmark_testing::driver::Result;
 use proofmark_testing::ready::{Log, Map};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -10,10 +11,24 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
 
 fn map() -> Map<Tree> {
-    Map::new(|| Ok(Tree::new()))
-        .put(|tree, key, value| Ok(put(tree, key, value)))
-        .get(|tree, key| Ok(tree.get(key).cloned()))
-        .configure(|driver| driver.sample(STEPS))
+    without_get().get(get)
+}
+
+fn without_get() -> Map<Tree> {
+    empty().put(|tree, key, value| Ok(put(tree, key, value)))
+}
+
+fn without_put() -> Map<Tree> {
+    empty().get(get)
+}
+
+fn empty() -> Map<Tree> {
+    Map::new(|| Ok(Tree::new())).configure(|driver| driver.sample(STEPS))
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "the operations of a map can fail")]
+fn get(tree: &mut Tree, key: &[u8]) -> Result<Option<Vec<u8>>> {
+    Ok(tree.get(key).cloned())
 }
 
 fn put(tree: &mut Tree, key: &[u8], value: &[u8]) {
@@ -83,7 +98,7 @@ fn a_correct_map_passes_with_all_operations() {
 #[test]
 fn the_keys_show_mistakes_of_encoding() {
     let with_key = |encode: fn(&[u8]) -> &[u8]| {
-        map()
+        empty()
             .put(move |tree, key, value| Ok(put(tree, encode(key), value)))
             .get(move |tree, key| Ok(tree.get(encode(key)).cloned()))
     };
@@ -103,14 +118,15 @@ fn the_keys_show_mistakes_of_encoding() {
 
 #[test]
 fn the_values_show_mistakes_of_encoding() {
-    let with_value = |encode: fn(&[u8]) -> &[u8]| map().put(move |tree, key, value| Ok(put(tree, key, encode(value))));
+    let with_value =
+        |encode: fn(&[u8]) -> &[u8]| without_put().put(move |tree, key, value| Ok(put(tree, key, encode(value))));
     assert_fails(|| with_value(|value| &value[..value.len() % 65_536]).assert_ok(), &["wrong bytes, which match"]);
     assert_fails(|| with_value(|value| value.strip_suffix(&[0]).unwrap_or(value)).assert_ok(), &["with zeros"]);
 
-    let empty_is_absent = map().get(|tree, key| Ok(tree.get(key).filter(|value| !value.is_empty()).cloned()));
+    let empty_is_absent = without_get().get(|tree, key| Ok(tree.get(key).filter(|value| !value.is_empty()).cloned()));
     assert_fails(|| empty_is_absent.assert_ok(), &["Map diverges", ", 0 bytes)"]);
 
-    let keeps_equal_size = map().put(|tree, key, value| {
+    let keeps_equal_size = without_put().put(|tree, key, value| {
         if tree.get(key).is_none_or(|old| old.len() != value.len()) {
             put(tree, key, value);
         }
@@ -136,7 +152,7 @@ fn batches_ranges_and_compactions_are_checked() {
 
 #[test]
 fn sizes_stay_within_their_limits() {
-    map()
+    without_put()
         .key_sizes(8..=8)
         .value_sizes(1..100)
         .put(|tree, key, value| {
@@ -178,6 +194,12 @@ fn a_pin_fails_until_its_bug_is_fixed() {
 
     assert_fails(|| faulty().seed(7).time_limit(std::time::Duration::MAX).pin_file(file).assert_ok(), &["pinned in: "]);
     map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin_file(file).assert_ok();
+}
+
+#[test]
+fn a_second_closure_for_an_operation_is_refused() {
+    assert_fails(|| map().get(|_, _| Ok(None)).assert_ok(), &["a test can have only one `get`"]);
+    assert_fails(|| queue().append(|_, _| Ok(())).assert_ok(), &["a test can have only one `append`"]);
 }
 
 #[test]

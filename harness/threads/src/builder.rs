@@ -245,8 +245,7 @@ impl<T: 'static, H: 'static> Threads<T, H> {
         };
         let earlier = attempt.replace(Box::new(move |handle, call| Some(text(&perform(typed(handle), call)?))));
         if earlier.is_some() {
-            let remark = format!("only the last `nonblocking_form` of `{name}` is used");
-            self.test.ignored.push(remark);
+            misuse(&format!("`{name}` can have only one `nonblocking_form`"));
         }
         self
     }

@@ -43,11 +43,16 @@ fn only_a_weak_pass_prints_a_line_past_the_capture() {
 #[test]
 fn a_statement_without_effect_is_named() {
     let checks = || {
-        let test = counter().blocking("wait", |_, _| 2).max_calls(0).pin("; wait;");
-        test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).assert_ok();
         Threads::loom(|| 0).role("user", 1, |_| ()).may_fail(false).pin("; user#0.drop;").assert_ok();
     };
-    assert_warnings(checks, &["last `nonblocking_form` of `wait` is used", "only to `drop`"]);
+    assert_warnings(checks, &["only to `drop`"]);
+}
+
+#[test]
+#[should_panic(expected = "`wait` can have only one `nonblocking_form`")]
+fn a_second_nonblocking_form_is_refused() {
+    let test = counter().blocking("wait", |_, _| 2);
+    test.nonblocking_form(|_, _| Some(1)).nonblocking_form(|_, _| Some(2)).assert_ok();
 }
 
 #[test]

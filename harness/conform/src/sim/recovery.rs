@@ -30,8 +30,13 @@ impl<C: Core> Checkpoint<C> {
 
     /// Declares what the checkpoint saves although the log does not, such as a snapshot at the commit index. Before
     /// each comparison, `missing` gets the node that the full log recovers, and returns records to append to that log.
+    ///
+    /// # Panics
+    /// If the checkpoint has such a closure already.
     #[must_use]
+    #[track_caller]
     pub fn with_unlogged(self, missing: impl Fn(&C) -> Vec<C::Record> + 'static) -> Self {
+        assert!(self.unlogged.is_none(), "a checkpoint can have only one `with_unlogged`");
         Self { unlogged: Some(Box::new(missing)), ..self }
     }
 }

@@ -112,10 +112,11 @@ impl<C: Core> Scenario<C> {
     }
 
     /// Limits the exhaustive search to states in which `within` is true for every running node. Use it for each number
-    /// that can grow for ever, such as a term, or the search does not end.
+    /// that can grow for ever, such as a term, or the search does not end. Several calls add up.
     #[must_use]
     pub fn within(mut self, within: impl Fn(&C) -> bool + Send + Sync + 'static) -> Self {
-        self.within = Arc::new(within);
+        let earlier = self.within;
+        self.within = Arc::new(move |node| earlier(node) && within(node));
         self
     }
 

@@ -18,17 +18,21 @@ use std::fmt::Write as _;
 #[track_caller]
 pub fn require_ok(title: &str, judgement: &Judgement, next: &str) {
     require_ok_of(None, title, judgement, next);
+    warn(&verdict::gaps(judgement, &|_| false).into_iter().map(|gap| gap.reason).collect::<Vec<_>>());
 }
 
-/// Like [`require_ok`]. With the model, the page of a violation can show its processes and messages.
+/// Prints one line that `cargo test` shows, if a test has passed with any of these weaknesses.
+pub fn warn(weaknesses: &[String]) {
+    if !weaknesses.is_empty() {
+        reservation::print(&plain(&weaknesses.join("; ")));
+    }
+}
+
+/// Fails the test unless the verdict is *ok*. With the model, the page of a violation can show its processes and messages.
 #[track_caller]
 pub(crate) fn require_ok_of(model: Option<&AnyModel>, title: &str, judgement: &Judgement, next: &str) {
     match judgement.verdict {
-        Verdict::Ok => {
-            if let Some(clause) = verdict::weakness(judgement) {
-                reservation::print(&plain(&clause));
-            }
-        }
+        Verdict::Ok => {}
         Verdict::Violated => {
             let report = violation(title, judgement, model) + next;
             panic!("{}", report.trim_end_matches('\n'))

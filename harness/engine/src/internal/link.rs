@@ -11,7 +11,7 @@
 //! | `record`, `moves` | what happened in a run, and how often for each kind |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
 //! | `exact`, `filter` | the states that comparisons get, and the comparisons, which remove candidates |
-//! | `machine`, `code` | where the user's closures run, and the closures |
+//! | `machine`, `refusals`, `code` | where the user's closures run, the errors that they may return, and the closures |
 //! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
 //! | `catcher` | that hook for tools without a link |
 //! | `map`, `plan`, `swarm`, `chooser` | where the code has been, and what a run requests next |
@@ -28,7 +28,7 @@ mod candidates;
 mod catcher;
 pub(crate) mod child;
 mod chooser;
-mod code;
+pub(crate) mod code;
 mod conditions;
 mod determinism;
 mod divergence;
@@ -83,8 +83,10 @@ pub use recovery::Recovery;
 pub use symptom::Symptom;
 pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 
+use super::gaps::{self, Gap};
 use super::isolation::Journal;
 use super::search::ModelCheck;
+use super::set_once;
 use crate::Config;
 use crate::driver::{Coverage, Driver};
 use graph::Graph;
@@ -159,8 +161,8 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The coverage, up to a failure.
     pub coverage: Coverage,
-    /// Clauses about what makes a pass much weaker than it looks.
-    pub weaknesses: Vec<String>,
+    /// The promises that the runs have not checked. The list is complete only if no other fault was found.
+    pub gaps: Vec<Gap>,
     /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
     pub model: Option<Judgement>,
     /// The pins that have passed, and on a [`Machine`] also the other runs.
@@ -176,7 +178,7 @@ impl Outcome {
         Self {
             verdict,
             coverage: Coverage::default(),
-            weaknesses: Vec::new(),
+            gaps: Vec::new(),
             model: None,
             paths: Vec::new(),
             omits_variables: false,
@@ -234,11 +236,13 @@ impl Link {
     }
 
     /// Gives a driver a source of actions for walks beyond its model's bounds.
+    ///
+    /// # Panics
+    /// If it has one already.
+    #[track_caller]
     pub fn generate<M, C>(driver: Driver<M, C>, generator: Arc<dyn Generator>) -> Driver<M, C> {
         let mut link = driver.into_link();
-        if link.roles.generator.replace(generator).is_some() {
-            link.code.replaced.insert("generate");
-        }
+        set_once(&mut link.roles.generator, "`generate`", generator);
         Driver::new(link)
     }
 
@@ -260,6 +264,39 @@ impl Link {
     /// # Panics
     /// If the model, the runtime, or a closure that selects actions panics.
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
+        let mut outcome = self.search_for_divergence(watch)?;
+        if matches!(outcome.verdict, Verdict::Conforms) {
+            outcome.verdict = self.judge_gaps(&mut outcome.gaps, &mut outcome.coverage);
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the verdict of a search that has found nothing wrong, and adds the accepted gaps to its coverage.
+    fn judge_gaps(&self, gaps: &mut Vec<Gap>, coverage: &mut Coverage) -> Verdict {
+        if let Some(reason) = self.code.refusals.unnamed() {
+            return Verdict::Incomplete(reason);
+        }
+        // A test of crash points goes on with its faults, and then warns of the gaps that it does not accept.
+        if self.code.machine.is_some() {
+            coverage.reservations.extend(gaps.iter().map(|gap| gap.reason.clone()));
+            gaps.retain(|gap| self.config.accepted.check(std::slice::from_ref(gap)).is_err());
+            return Verdict::Conforms;
+        }
+
+        match self.config.accepted.check(gaps) {
+            Ok(lines) => {
+                coverage.reservations.extend(lines);
+                Verdict::Conforms
+            }
+            Err(refusal) => match refusal.verdict {
+                gaps::Verdict::Incomplete => Verdict::Incomplete(refusal.text),
+                gaps::Verdict::Vacuous => Verdict::Vacuous(refusal.text),
+            },
+        }
+    }
+
+    /// Like [`Self::run`], but ignores gaps.
+    fn search_for_divergence(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         self.code.validate()?;
         self.roles.validate()?;
         let mut paths = Vec::new();
@@ -359,16 +396,13 @@ impl Link {
 
         let context = Context::new(self, graph, model_cut.is_some());
         context.conditions().inherit_memory_limit(*max_memory);
-        let Outcome { mut verdict, mut coverage, mut weaknesses, paths, omits_variables, time, .. } =
+        let Outcome { mut verdict, mut coverage, mut gaps, paths, omits_variables, time, .. } =
             search::search(&context, spent, watch);
         match &model {
-            Some(judgement) => weaknesses.extend(super::verdict::weakness(judgement)),
+            Some(judgement) => gaps.extend(super::verdict::gaps(judgement, &|name| self.model.trusts_boundary(name))),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
         }
         coverage.reservations.extend(self.unused_statements(model.is_some()));
-        if self.code.replaced.contains("perform") {
-            weaknesses.push("a second `perform` replaced the first, with its checks of results".to_owned());
-        }
         if let Some(cut) = model_cut {
             let reason = format!("the check of the model's own properties was cut short: {cut}");
             if matches!(verdict, Verdict::Conforms) && self.options.sample.is_none() {
@@ -377,7 +411,7 @@ impl Link {
                 coverage.reservations.push(reason);
             }
         }
-        Ok(Outcome { verdict, coverage, weaknesses, model, paths, omits_variables, time })
+        Ok(Outcome { verdict, coverage, gaps, model, paths, omits_variables, time })
     }
 
     /// Repeats a saved failure.
@@ -395,9 +429,7 @@ impl Link {
 
     /// Returns a reservation for each thing that the user has stated without effect.
     fn unused_statements(&self, has_checked_model: bool) -> Vec<String> {
-        let replaced = self.code.replaced.iter();
-        let mut unused: Vec<_> =
-            replaced.map(|name| format!("an earlier `{name}`, which a later one replaces")).collect();
+        let mut unused = Vec::new();
         // A machine has a default of its own.
         if self.options.sample.is_some() && self.options.walk_steps.is_some() && self.code.machine.is_none() {
             unused.push("`walk_steps`, which `sample` overrides".to_owned());

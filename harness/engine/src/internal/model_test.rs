@@ -3,8 +3,8 @@
 use super::bound::{self, Bound, Presence};
 use super::environment::{Environment, is_selected_alone};
 use super::search::{ModelCheck, judge};
-use super::steps::plain;
-use super::{failure, model_failure, reservation};
+use super::steps::{plain, plain_lines};
+use super::{failure, model_failure, verdict};
 use crate::slow_build::SlowBuild;
 use crate::{Config, Summary};
 use proofmark_check::internal::{DEADLOCK, Query, Sought, with_query};
@@ -116,7 +116,7 @@ impl ModelTest {
         self.judge(self.query(Some(Sought::Goal(property))), &|name| name == property, options, &[])
     }
 
-    /// Fails the test unless the verdict is *ok*, and warns of a weak one.
+    /// Fails the test unless the verdict is *ok* and the test accepts all its gaps.
     #[track_caller]
     pub(super) fn require_ok(&self, run: &Run) {
         match run.judgement.verdict {
@@ -127,8 +127,18 @@ impl ModelTest {
             Verdict::Ok | Verdict::Violated => {
                 let advice = self.advice(&run.judgement);
                 failure::require_ok_of(Some(&self.model()), &self.name, &run.judgement, advice);
-                self.warn_of_bound(run);
+                self.require_accepted_gaps(&run.judgement);
+                self.note_bound(run);
             }
+        }
+    }
+
+    #[track_caller]
+    fn require_accepted_gaps(&self, judgement: &Judgement) {
+        let gaps = verdict::gaps(judgement, &|property| self.model.trusts_boundary(property));
+        if let Err(refusal) = self.config.accepted.check(&gaps) {
+            let verdict = refusal.verdict.name();
+            panic!("{} is {verdict}: {}\n{CONFIG_ADVICE}", self.name, plain_lines(&refusal.text));
         }
     }
 
@@ -175,8 +185,8 @@ impl ModelTest {
         if has_deadlock && !self.model.forbids_deadlock() { DEADLOCK_ADVICE } else { "" }
     }
 
-    /// Warns of the liveness properties of a run that passes. A behaviour may violate them beyond its bound.
-    fn warn_of_bound(&self, run: &Run) {
+    /// Names the liveness properties of a run that passes. A behaviour may violate them beyond its bound.
+    fn note_bound(&self, run: &Run) {
         let Some(bound) = run.bound else { return };
         let claims = self.model.claims();
         let is_liveness = |name: &str| claims.iter().any(|claim| claim.name == name && claim.formula.needs_graph());
@@ -184,7 +194,7 @@ impl ModelTest {
         let partly_tested = holding.filter(|property| is_liveness(&property.name));
         let names: Vec<_> = partly_tested.map(|property| format!("`{}`", property.name)).collect();
         if !names.is_empty() {
-            reservation::print(&plain(&format!("a check {bound} leaves {} only partly tested", names.join(", "))));
+            eprintln!("note: {}: a check {bound} leaves {} only partly tested", self.name, plain(&names.join(", ")));
         }
     }
 
@@ -272,6 +282,8 @@ fn until_first_finding(options: &Options) -> Options {
 
 const BOUND_ADVICE: &str =
     "\nTo let the test pass on a part of the states, use `up_to_depth`, `up_to_states` or `simulate` of `Config`.";
+
+const CONFIG_ADVICE: &str = "That is a method of `Config`, as in `check!(model, Config::new().accept(…))`.";
 
 const WALKS_ADVICE: &str = "\nTo save time, ask `simulate` for fewer walks, or `up_to_depth` for shorter ones.";
 

@@ -1,5 +1,6 @@
 //! Sentences about a verdict, which tests, the command line and reports share.
 
+use super::gaps::{Gap, PARTLY_TESTED};
 use super::steps::plain;
 use proofmark_check::text::{count, plural};
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict};
@@ -36,14 +37,14 @@ pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
     clauses.collect()
 }
 
-/// Returns a clause about the properties that are [partly tested](partly_tested), if any are.
-pub(super) fn weakness(judgement: &Judgement) -> Option<String> {
-    let partly = properties(judgement, PropertyVerdict::Holds).filter(|property| property.witnessed.contains_key(LEFT));
-    let names: Vec<_> = partly.map(|property| format!("`{}`", property.name)).collect();
-    if names.is_empty() {
-        return None;
-    }
-    Some(format!("the model's boundary leaves {} only partly tested", names.join(", ")))
+/// Returns a gap for each property that is [partly tested](partly_tested), unless the model trusts its boundary for it.
+pub(super) fn gaps(judgement: &Judgement, is_trusted: &dyn Fn(&str) -> bool) -> Vec<Gap> {
+    properties(judgement, PropertyVerdict::Holds)
+        .filter(|JudgedProperty { name, witnessed, .. }| witnessed.contains_key(LEFT) && !is_trusted(name))
+        .map(|JudgedProperty { name, .. }| {
+            PARTLY_TESTED.gap_of(name, format!("the model's boundary leaves `{name}` only partly tested"))
+        })
+        .collect()
 }
 
 fn properties(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<Item = &JudgedProperty> {

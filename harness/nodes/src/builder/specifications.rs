@@ -1,10 +1,11 @@
 //! The methods that state what the nodes must do.
 
-use super::{Nodes, set_once};
+use super::Nodes;
 use crate::checker::own::Kind;
 use crate::checker::{Purpose, Specification, commitment, leaders, lock, log, own, reads, typed};
 use crate::test::Test;
 use crate::{LockState, Phase, Transaction};
+use proofmark_child::internal::set_once;
 use stateright::Model;
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -45,7 +46,8 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Requires `catching up` also after the last request: every member learns the whole log. Some protocols notice a
-    /// gap only at a later entry, so by default that gets a warning.
+    /// missing entry only at a later one. So without this, the test fails only with the gap `lagging-member`, which it can
+    /// [accept](Self::accept).
     pub fn catches_up_without_requests(mut self) -> Self {
         self.test.log.catches_up_without_requests = true;
         self

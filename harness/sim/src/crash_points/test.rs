@@ -11,6 +11,8 @@ use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::Pace;
 use proofmark_engine::internal::environment::{Environment, Pin};
+use proofmark_engine::internal::failure::warn;
+use proofmark_engine::internal::gaps::Gap;
 use proofmark_engine::internal::link::test::{self, GivenPin};
 use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict};
 use proofmark_engine::internal::search::in_turn;
@@ -106,7 +108,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             changed_runs: 0,
             passed: None,
         };
-        Ok::<_, Infallible>(test.judge(given.as_ref(), &outcome.weaknesses))
+        Ok::<_, Infallible>(test.judge(given.as_ref(), &outcome.gaps))
     });
     match verdict {
         Ok(coverage) => {
@@ -154,7 +156,7 @@ pub(super) struct Test<'a> {
 
 impl Test<'_> {
     /// Returns the coverage, or the text that follows the model's name in a panic.
-    fn judge(mut self, given: Option<&Given>, tour_weaknesses: &[String]) -> Result<Coverage, String> {
+    fn judge(mut self, given: Option<&Given>, tour_gaps: &[Gap]) -> Result<Coverage, String> {
         let repeated = given.map_or(Ok(()), |given| self.repeat(&given.pin));
         if repeated.is_ok() && given.is_some_and(Given::ends_test) {
             let mut coverage = self.coverage();
@@ -216,8 +218,8 @@ impl Test<'_> {
             return Err(format!("is vacuous: {reason}"));
         }
 
-        weaknesses.extend_from_slice(tour_weaknesses);
-        test::warn(&weaknesses);
+        weaknesses.extend(tour_gaps.iter().map(|gap| gap.reason.clone()));
+        warn(&weaknesses);
         Ok(coverage)
     }
 

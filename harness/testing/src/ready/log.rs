@@ -10,6 +10,7 @@ use super::values::{Found, Sizes, Value, Values};
 use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::Action;
+use proofmark_engine::internal::set_once;
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,6 +29,7 @@ pub struct Log<C> {
 }
 
 /// # The operations
+/// A second closure for one operation panics.
 impl<C: 'static> Log<C> {
     /// Takes the function that creates an empty log. Every run calls it, and several runs happen at a time. So without
     /// crash points, each needs a directory of its own.
@@ -45,47 +47,54 @@ impl<C: 'static> Log<C> {
     }
 
     /// Sets how to add an entry at the end.
+    #[track_caller]
     pub fn append(mut self, append: impl Fn(&mut C, &[u8]) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.append = Some(Box::new(append));
+        set_once(&mut self.operations.append, "`append`", Box::new(append));
         self
     }
 
     /// Sets how to read all entries, from the oldest to the newest, without removing them.
+    #[track_caller]
     pub fn read(mut self, read: impl Fn(&mut C) -> Result<Vec<Vec<u8>>> + Send + Sync + 'static) -> Self {
-        self.operations.read = Some(Box::new(read));
+        set_once(&mut self.operations.read, "`read`", Box::new(read));
         self
     }
 
     /// Sets how to remove and return the oldest entry, if there is one.
+    #[track_caller]
     pub fn pop(mut self, pop: impl Fn(&mut C) -> Result<Option<Vec<u8>>> + Send + Sync + 'static) -> Self {
-        self.operations.pop = Some(Box::new(pop));
+        set_once(&mut self.operations.pop, "`pop`", Box::new(pop));
         self
     }
 
     /// Sets how to release the entries before an index. The code may delete them at any later time or never, as one that
     /// deletes whole segments does. Those that it keeps must be intact, and leave no gap.
+    #[track_caller]
     pub fn truncate_front(mut self, truncate: impl Fn(&mut C, u64) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.truncate_front = Some(Box::new(truncate));
+        set_once(&mut self.operations.truncate_front, "`truncate_front`", Box::new(truncate));
         self
     }
 
     /// Sets how to remove the entries from an index on, so that the next one gets this index. After a crash in it, or
     /// before the next [`flush`](Self::flush), it may have removed only the newest of them.
+    #[track_caller]
     pub fn truncate_back(mut self, truncate: impl Fn(&mut C, u64) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.truncate_back = Some(Box::new(truncate));
+        set_once(&mut self.operations.truncate_back, "`truncate_back`", Box::new(truncate));
         self
     }
 
     /// Sets how to make all earlier changes durable. A crash may then lead to any state since the last flush. Without
     /// this closure, each change must be durable when it returns.
+    #[track_caller]
     pub fn flush(mut self, flush: impl Fn(&mut C) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.flush = Some(Box::new(flush));
+        set_once(&mut self.operations.flush, "`flush`", Box::new(flush));
         self
     }
 
     /// Sets how to do maintenance that keeps the entries, such as starting a new segment.
+    #[track_caller]
     pub fn compact(mut self, compact: impl Fn(&mut C) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.compact = Some(Box::new(compact));
+        set_once(&mut self.operations.compact, "`compact`", Box::new(compact));
         self
     }
 }
@@ -106,6 +115,12 @@ impl<C: 'static> Log<C> {
     pub fn configure(mut self, change: impl FnOnce(Driver<LogModel, C>) -> Driver<LogModel, C> + 'static) -> Self {
         self.store.configure(change);
         self
+    }
+
+    /// Accepts these gaps, as [`Driver::accept`] does.
+    pub fn accept<'a>(self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        let gaps: Vec<_> = gaps.into_iter().map(str::to_owned).collect();
+        self.configure(move |driver| driver.accept(gaps.iter().map(String::as_str)))
     }
 
     /// Sets the seed of the random choices, as [`Driver::seed`] does.

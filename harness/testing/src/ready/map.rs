@@ -10,6 +10,7 @@ use super::values::{Found, Sizes, Value, Values};
 use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::{Action, Change, Contents, Key, KeyBytes, Offer};
+use proofmark_engine::internal::set_once;
 use std::fmt::{self, Debug, Formatter};
 use std::ops::{Bound, RangeBounds};
 use std::path::Path;
@@ -30,6 +31,7 @@ pub struct Map<C> {
 }
 
 /// # The operations
+/// A second closure for one operation panics.
 impl<C: 'static> Map<C> {
     /// Takes the function that creates an empty map. Every run calls it, and several runs happen at a time. So without
     /// crash points, each needs a directory of its own.
@@ -48,58 +50,66 @@ impl<C: 'static> Map<C> {
     }
 
     /// Sets how to store a key and its value, in place of any earlier value.
+    #[track_caller]
     pub fn put(mut self, put: impl Fn(&mut C, &[u8], &[u8]) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.put = Some(Box::new(put));
+        set_once(&mut self.operations.put, "`put`", Box::new(put));
         self
     }
 
     /// Sets how to remove a key, which may be absent.
+    #[track_caller]
     pub fn remove(mut self, remove: impl Fn(&mut C, &[u8]) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.remove = Some(Box::new(remove));
+        set_once(&mut self.operations.remove, "`remove`", Box::new(remove));
         self
     }
 
     /// Sets how to make several changes atomically, in their order. Each is a key with its value, or with `None` to
     /// remove it. Without `put` or `remove`, a batch of one change takes their place.
+    #[track_caller]
     pub fn batch(
         mut self,
         batch: impl Fn(&mut C, &[(&[u8], Option<&[u8]>)]) -> Result + Send + Sync + 'static,
     ) -> Self {
-        self.operations.batch = Some(Box::new(batch));
+        set_once(&mut self.operations.batch, "`batch`", Box::new(batch));
         self
     }
 
     /// Sets how to read the value of a key.
+    #[track_caller]
     pub fn get(mut self, get: impl Fn(&mut C, &[u8]) -> Result<Option<Vec<u8>>> + Send + Sync + 'static) -> Self {
-        self.operations.get = Some(Box::new(get));
+        set_once(&mut self.operations.get, "`get`", Box::new(get));
         self
     }
 
     /// Sets how to read all keys with their values, in any order.
+    #[track_caller]
     pub fn scan(mut self, scan: impl Fn(&mut C) -> Result<Vec<(Vec<u8>, Vec<u8>)>> + Send + Sync + 'static) -> Self {
-        self.operations.scan = Some(Box::new(scan));
+        set_once(&mut self.operations.scan, "`scan`", Box::new(scan));
         self
     }
 
     /// Sets how to read the keys between two bounds with their values, in the lexicographic order of the keys.
+    #[track_caller]
     pub fn range(
         mut self,
         range: impl Fn(&mut C, (Bound<&[u8]>, Bound<&[u8]>)) -> Result<Vec<(Vec<u8>, Vec<u8>)>> + Send + Sync + 'static,
     ) -> Self {
-        self.operations.range = Some(Box::new(range));
+        set_once(&mut self.operations.range, "`range`", Box::new(range));
         self
     }
 
     /// Sets how to make all earlier changes durable. A crash may then lead to any state since the last flush. Without
     /// this closure, each change must be durable when it returns.
+    #[track_caller]
     pub fn flush(mut self, flush: impl Fn(&mut C) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.flush = Some(Box::new(flush));
+        set_once(&mut self.operations.flush, "`flush`", Box::new(flush));
         self
     }
 
     /// Sets how to do maintenance that keeps the contents, such as a compaction or a checkpoint.
+    #[track_caller]
     pub fn compact(mut self, compact: impl Fn(&mut C) -> Result + Send + Sync + 'static) -> Self {
-        self.operations.compact = Some(Box::new(compact));
+        set_once(&mut self.operations.compact, "`compact`", Box::new(compact));
         self
     }
 }
@@ -130,6 +140,12 @@ impl<C: 'static> Map<C> {
     pub fn configure(mut self, change: impl FnOnce(Driver<MapModel, C>) -> Driver<MapModel, C> + 'static) -> Self {
         self.store.configure(change);
         self
+    }
+
+    /// Accepts these gaps, as [`Driver::accept`] does.
+    pub fn accept<'a>(self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        let gaps: Vec<_> = gaps.into_iter().map(str::to_owned).collect();
+        self.configure(move |driver| driver.accept(gaps.iter().map(String::as_str)))
     }
 
     /// Sets the seed of the random choices, as [`Driver::seed`] does.

@@ -214,6 +214,7 @@ fn code_may_choose_refuse_and_take_internal_steps() {
             .may_choose(|requested, other| *requested == Action::Set(1) && *other == Action::Set(2))
             .internal(|action| *action == Action::Compact)
             .try_forbidden(|_| [Action::Set(2)])
+            .refuses_with("the value must rise")
             .reopen(move || Ok(Log::open(bug)?))
     };
     assert!(test(None).assert_ok().tour.refused > 0);
@@ -340,7 +341,7 @@ fn the_calls_of_a_background_thread_are_crash_points() {
 
 #[test]
 fn the_calls_of_a_background_task_are_crash_points() {
-    let test = driver(None)
+    let test = without_perform(None)
         .runtime(|run| tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(run))
         .perform(|log, action, _| {
             match action {

@@ -2,10 +2,9 @@
 
 use super::log::Action::{Append, Crash, Sync, Truncate};
 use super::log::{
-    Code, Log, by_equality, correct, fails_with, performing, steps, uncompared, uncompared_lossy, weaknesses,
-    with_effect,
+    Code, Log, by_equality, correct, fails_with, gaps, performing, steps, uncompared, uncompared_lossy, with_effect,
+    without_perform,
 };
-use super::warnings::warns;
 use proofmark_testing::driver::Driver;
 
 #[test]
@@ -73,11 +72,16 @@ fn an_internal_step_must_be_named() {
 }
 
 #[test]
-fn an_internal_step_that_never_happens_is_reported() {
-    warns("passes, but no run showed the internal `Sync`", || {
-        let coverage = with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync).assert_ok();
-        assert!(coverage.to_string().contains("never seen: the internal `Sync`"), "{coverage}");
-    });
+fn an_internal_step_that_never_happens_is_a_gap() {
+    let test = || with_effect(|_, action| assert_ne!(action, Sync)).internal(|&action| action == Sync);
+    let message = fails_with(test(), "Log is vacuous: no run showed the internal `Sync`\nShrink the code's sizes");
+    assert!(message.contains(r#"add `.accept(["unseen-internal:Sync"])`"#), "{message}");
+    fails_with(test().accept(["unseen-internal:Crash", "untaken-action"]), "Log is vacuous");
+
+    for name in ["unseen-internal:Sync", "unseen-internal"] {
+        let coverage = test().accept([name]).assert_ok();
+        assert!(coverage.to_string().contains("accepted: no run showed the internal `Sync`"), "{coverage}");
+    }
 }
 
 #[test]
@@ -108,7 +112,8 @@ fn a_comparison_may_panic_for_a_state_that_the_code_is_not_in() {
     assert!(comparing_last(0).assert_ok().is_complete);
     fails_with(comparing_last(1), "Log diverges: `last` disagrees with the model after Append");
 
-    let always = eager().internal(|&action| action == Sync).perform(|_, _, step| step.allows(0, |_, _| panic!("oops")));
+    let always = without_perform().internal(|&action| action == Sync);
+    let always = always.perform(|_, _, step| step.allows(0, |_, _| panic!("oops")));
     assert!(fails_with(always, "Log diverges: the code panics").contains("oops"));
 }
 
@@ -151,8 +156,7 @@ fn a_step_on_demand_enables_a_request() {
 fn a_result_tells_which_action_the_code_has_chosen() {
     // A sync of a full buffer fails, and loses the buffer.
     let reporting = |is_honest: bool| {
-        let driver = by_equality(proofmark_testing::drive!(Log).create(|_| Ok(Code::default())).walk_steps(500));
-        driver.may_choose(|&requested, &other| requested == Sync && other == Crash).perform(
+        without_perform().may_choose(|&requested, &other| requested == Sync && other == Crash).perform(
             move |code, &action, step| {
                 let taken = if action == Sync && code.records.buffered == 2 { Crash } else { action };
                 code.apply(taken);
@@ -187,7 +191,7 @@ fn a_tour_returns_to_states_that_need_a_long_history() {
 #[test]
 fn a_forbidden_action_must_be_refused_without_an_effect() {
     let trying = |driver: Driver<Log, Code>| {
-        driver.try_forbidden(|state| if state.buffered == 2 { vec![Append] } else { vec![] })
+        driver.try_forbidden(|state| if state.buffered == 2 { vec![Append] } else { vec![] }).refuses_with("full")
     };
     let refusing = |has_effect: bool| {
         performing(move |code, action| {
@@ -224,11 +228,13 @@ fn an_error_of_the_test_is_told_from_a_refusal() {
         });
         driver.try_forbidden(|state| if state.buffered == 2 { vec![Append] } else { vec![] })
     };
-    let warning = weaknesses(replying(Ok(""))).concat();
-    assert!(warning.contains("counted as a refusal: ParseIntError"), "{warning}");
+    let message = fails_with(replying(Ok("")), "Log is incomplete: the test lacks `refuses_with`");
+    assert!(message.contains("\n  ParseIntError { kind: Empty }"), "{message}");
+    let message = fails_with(replying(Err("full")), "Log is incomplete");
+    assert!(message.contains(r#"as in `.refuses_with("full")`"#), "{message}");
     fails_with(replying(Ok("")).refuses_with("full"), "Log diverges: the code returns an error in Append");
 
-    assert!(weaknesses(replying(Ok("")).refuses_with("ParseIntError")).is_empty());
+    assert!(gaps(replying(Ok("")).refuses_with("ParseIntError")).is_empty());
     assert!(replying(Err("full")).refuses_with("full").refuses_with("closed").assert_ok().refused >= 2);
 }
 

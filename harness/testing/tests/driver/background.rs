@@ -1,7 +1,7 @@
 //! The code's tasks, threads and thread-locals.
 
 use super::log::Action::{self, Sync};
-use super::log::{Code, Log, Records, correct, fails_with, performing, steps, weaknesses, with_effect};
+use super::log::{Code, Log, Records, correct, fails_with, gaps, performing, steps, with_effect, without_create};
 use super::machine::Machine;
 use super::warnings::warns;
 use proofmark_testing::drive;
@@ -122,7 +122,7 @@ fn an_action_may_schedule_the_tasks_but_excuses_only_its_own_effect() {
 
     let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     for driver in [scheduling(&[Sync]), scheduling(&[Sync]).pin_file(file)] {
-        assert!(weaknesses(driver).concat().starts_with("background tasks ran only while an action waited"));
+        assert!(gaps(driver).concat().starts_with("background tasks ran only while an action waited"));
     }
 }
 
@@ -156,18 +156,18 @@ fn a_task_panics_in_the_runtime_of_a_blocking_client() {
 #[test]
 fn only_a_panic_that_is_caught_can_be_accepted() {
     let catching = with_effect(|_, _| drop(catch_unwind(|| panic!("bad job"))));
-    assert!(weaknesses(catching.accept_panic("bad job")).is_empty());
+    assert!(gaps(catching.accept_panic("bad job")).is_empty());
     fails_with(with_effect(|_, _| panic!("bad job")).accept_panic("bad job"), "Log diverges: the code panics");
 }
 
 #[test]
 fn a_caught_panic_can_be_a_refusal() {
     let driver = performing(|code, action| {
-        catch_unwind(|| assert!(action != Sync || code.records.buffered > 0))?;
+        catch_unwind(|| assert!(action != Sync || code.records.buffered > 0)).or(Err("refused"))?;
         code.apply(action);
         Ok(())
     });
-    assert!(weaknesses(driver.try_forbidden(|_| [Sync])).is_empty());
+    assert!(gaps(driver.try_forbidden(|_| [Sync]).refuses_with("refused")).is_empty());
 }
 
 #[test]
@@ -183,20 +183,22 @@ fn the_death_of_a_task_is_no_refusal() {
 }
 
 #[test]
-fn a_panic_that_the_code_catches_gets_a_warning() {
-    let warning = weaknesses(with_effect(|_, _| drop(catch_unwind(|| panic!("bad job"))))).concat();
-    assert!(warning.starts_with("the code survived a panic that no `accept_panic` names: bad job"), "{warning}");
+fn a_panic_that_the_code_catches_fails_the_run() {
+    let guarded = with_effect(|_, action| drop(catch_unwind(|| assert!(action != Sync, "bad job"))));
+    let message =
+        fails_with(guarded, "Log diverges: the code panics in Sync\n  the code has caught this panic: bad job");
+    assert!(message.contains(".accept_panic("), "{message}");
+    assert_eq!(steps(&message), ["Append", "Sync"]);
 }
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_worker_that_ends_at_its_closed_channel_gets_a_warning() {
+fn a_worker_may_end_at_its_closed_channel_before_the_drop() {
     let restarting = with_effect(|_, _| {
         let (_, jobs) = mpsc::channel::<()>();
         thread::spawn(move || jobs.recv().unwrap()).join().unwrap_err();
     });
-    let warning = weaknesses(restarting.walk_steps(0)).concat();
-    assert!(warning.contains("RecvError"), "{warning}");
+    assert!(gaps(restarting.walk_steps(0)).is_empty());
 }
 
 #[test]
@@ -234,16 +236,15 @@ fn a_thread_may_panic_during_the_drop_only_at_a_closed_channel() {
         let (reply, _) = mpsc::channel();
         reply.send(()).unwrap();
     });
-    assert!(weaknesses(replying).is_empty());
+    assert!(gaps(replying).is_empty());
 
     let late_flush = || closing(|| panic!("cannot flush: AlreadyClosed"));
-    let warning = weaknesses(late_flush()).concat();
-    assert!(warning.contains("cannot flush: AlreadyClosed"), "{warning}");
-    assert!(weaknesses(late_flush().accept_panic("AlreadyClosed")).is_empty());
+    fails_with(late_flush(), "Log diverges: the code panics when it is dropped");
+    assert!(gaps(late_flush().accept_panic("AlreadyClosed")).is_empty());
 }
 
 #[test]
-fn a_task_that_panics_after_the_drop_gets_a_warning() {
+fn a_task_may_panic_after_the_drop_only_at_a_closed_channel() {
     let closing = |last_job: fn()| {
         let create = move |_: &Records| {
             let (jobs, mut queue) = tokio::sync::mpsc::channel::<()>(1);
@@ -258,11 +259,18 @@ fn a_task_that_panics_after_the_drop_gets_a_warning() {
             step.returns(code.records, |model| *model.after)
         }))
     };
-    let warning = weaknesses(closing(|| panic!("bad flush"))).concat();
-    assert!(warning.contains("after the drop, bad flush"), "{warning}");
+    let start = "Log diverges: the code panics when it is dropped, after `create`\n  in another task: bad flush";
+    fails_with(closing(|| panic!("bad flush")), start);
 
-    assert!(weaknesses(closing(|| panic!("bad flush")).accept_panic("bad flush")).is_empty());
-    assert!(weaknesses(closing(|| mpsc::channel().0.send(()).unwrap())).is_empty());
+    assert!(gaps(closing(|| panic!("bad flush")).accept_panic("bad flush")).is_empty());
+    assert!(gaps(closing(|| mpsc::channel().0.send(()).unwrap())).is_empty());
+    assert!(
+        gaps(closing(|| {
+            let (_, mut receiver) = tokio::sync::broadcast::channel::<()>(1);
+            receiver.try_recv().unwrap();
+        }))
+        .is_empty()
+    );
 }
 
 #[test]
@@ -290,8 +298,8 @@ fn an_executor_need_not_catch_a_panic_after_the_drop() {
             code.apply(action);
             step.returns(code.records, |model| *model.after)
         });
-    let warning = weaknesses(driver.walk_steps(0)).concat();
-    assert!(warning.contains("after the drop, the channel is closed"), "{warning}");
+    let message = fails_with(driver.walk_steps(0), "Log diverges: the code panics when it is dropped");
+    assert!(message.contains("in another task: the channel is closed"), "{message}");
 }
 
 #[test]
@@ -328,15 +336,15 @@ fn the_panic_of_another_test_blames_no_run() {
 }
 
 #[test]
-fn code_with_a_thread_local_gets_new_threads() {
+fn a_thread_local_that_fails_the_next_run_is_a_gap() {
     thread_local!(static CLOCK: Cell<u32> = const { Cell::new(0) });
     for threads in [1, 2] {
-        let ticking = with_effect(|_, _| CLOCK.set(CLOCK.get() + 1)).create(|_| {
-            assert_eq!(CLOCK.get(), 0);
+        let ticking = without_create().create(|_| {
+            assert_eq!(CLOCK.replace(1), 0);
             Ok(Code::default())
         });
-        let warning = weaknesses(ticking.threads(threads)).concat();
-        assert!(warning.contains("thread-local state"), "{warning}");
+        let reason = gaps(ticking.threads(threads)).concat();
+        assert!(reason.contains("thread-local state"), "{reason}");
     }
 }
 
@@ -344,7 +352,7 @@ fn code_with_a_thread_local_gets_new_threads() {
 fn a_single_failure_on_a_used_thread_is_not_excused() {
     thread_local!(static RUNS: Cell<u32> = const { Cell::new(0) });
     let has_failed = AtomicBool::new(false);
-    let driver = correct().threads(1).create(move |_| {
+    let driver = without_create().threads(1).create(move |_| {
         RUNS.set(RUNS.get() + 1);
         assert!(RUNS.get() < 3 || has_failed.swap(true, Relaxed));
         Ok(Code::default())
@@ -368,7 +376,7 @@ async fn a_tokio_test_is_told_to_add_a_runtime() {
 #[tokio::test]
 async fn waiting_for_the_runtime_of_a_tokio_test_is_explained() {
     let handle = tokio::runtime::Handle::current();
-    let driver = correct().create_async(async move |_| {
+    let driver = without_create().create_async(async move |_| {
         handle.spawn(async {}).await?;
         Ok(Code::default())
     });

@@ -1,7 +1,9 @@
 //! The reports of code that differs, fails, panics, hangs or is flaky.
 
 use super::log::Action::{Append, Crash, Sync, Truncate};
-use super::log::{Code, Log, correct, fails_with, lossy, performing, steps, with_effect};
+use super::log::{
+    Code, Log, correct, fails_with, lossy, performing, steps, with_effect, without_create, without_perform,
+};
 use crate::models::failure;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -49,7 +51,7 @@ fn walks_find_what_a_tour_misses() {
 
 #[test]
 fn a_failed_check_counts_even_if_its_error_is_ignored() {
-    let driver = correct().perform(|code, &action, step| {
+    let driver = without_perform().perform(|code, &action, step| {
         code.apply(action);
         let _ = step.returns(0, |model| model.after.durable);
         Ok(())
@@ -65,7 +67,10 @@ fn an_error_names_its_line() {
     let message = fails_with(driver, "Log diverges: the code returns an error in ");
     assert!(message.contains(&format!("ParseIntError {{ kind: InvalidDigit }} ({}:{line}:", file!())), "{message}");
 
-    fails_with(correct().create(|_| Err("no disk".into())), "Log diverges: the code returns an error in `create`");
+    fails_with(
+        without_create().create(|_| Err("no disk".into())),
+        "Log diverges: the code returns an error in `create`",
+    );
     fails_with(
         correct().agree(|_, _| Err(().into())),
         "Log diverges: the code returns an error in `agree`, after `create`",
@@ -153,7 +158,7 @@ fn a_second_comparison_adds_to_the_first() {
 #[test]
 fn a_panic_that_the_runtime_catches_ends_the_call_that_waits() {
     thread_local!(static IS_WAITING: Cell<bool> = const { Cell::new(false) });
-    let waiting = correct().perform_async(async |code, &action, _| {
+    let waiting = without_perform().perform_async(async |code, &action, _| {
         code.apply(action);
         IS_WAITING.set(action == Sync);
         std::future::poll_fn(|_| if action == Sync { Poll::Pending } else { Poll::Ready(Ok(())) }).await
@@ -169,7 +174,7 @@ fn a_panic_that_the_runtime_catches_ends_the_call_that_waits() {
 #[test]
 fn a_hang_is_reported_with_its_path() {
     let driver = || {
-        correct().perform_async(async |code, &action, _| {
+        without_perform().perform_async(async |code, &action, _| {
             if action == Sync {
                 std::future::pending::<()>().await;
             }
@@ -204,10 +209,15 @@ fn state_that_is_left_from_an_earlier_run_is_named() {
         // The code counts its creations or its appends for the whole process, and fails once there were many.
         let count = Arc::new(AtomicUsize::new(0));
         let creations = Arc::clone(&count);
-        let driver = with_effect(move |_, action| assert!(Some(action) != shared || count.fetch_add(1, Relaxed) < 3))
+        let driver = drive!(Log)
             .create(move |_| {
                 assert!(shared.is_some() || creations.fetch_add(1, Relaxed) < 3);
                 Ok(Code::default())
+            })
+            .perform(move |code, &action, step| {
+                code.apply(action);
+                assert!(Some(action) != shared || count.fetch_add(1, Relaxed) < 3);
+                step.returns(code.records, |model| *model.after)
             });
         // So each run starts with an append.
         let driver = driver.exclude(|action| matches!(action, Crash | Truncate));

@@ -1,14 +1,11 @@
-//! Code that agrees with its model by doing little is vacuous, or gets a warning.
+//! Code that agrees with its model by doing little is vacuous. A test can accept the lesser gaps.
 
-use super::log::{correct, fails_with, weaknesses};
+use super::log::{correct, fails_with, gaps};
 use super::machine::Machine;
-use crate::models::Counter;
 use Op::{Accept, Deliver, Reject};
 use proofmark_testing::driver::Driver;
-use proofmark_testing::{check, drive};
+use proofmark_testing::{Adapted, check, drive};
 use std::fmt::Debug;
-use std::process::Command;
-use std::{env, thread};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Op {
@@ -100,15 +97,15 @@ fn a_nested_refusal_need_not_be_chosen() {
         _ => vec![Request { op: Accept }, Request { op: Reject }],
     };
     let accepting = || driver(requests(actions), accept).may_choose(|_, _| true);
-    assert!(weaknesses(accepting()).is_empty());
+    assert!(gaps(accepting()).is_empty());
     assert_eq!(accepting().assert_ok().actions.keys().collect::<Vec<_>>(), ["Request"]);
 }
 
 #[test]
-fn a_nested_kind_that_is_never_enabled_gets_a_warning() {
+fn a_nested_kind_that_is_never_enabled_is_a_gap() {
     let test = || driver(requests(|_| vec![Request { op: Accept }, Request { op: Deliver(9) }]), accept);
-    assert_eq!(weaknesses(test()), ["the code never took `Request Deliver`"]);
-    assert!(weaknesses(test().exclude(|request| request.op != Accept)).is_empty());
+    assert_eq!(gaps(test()), ["the code never took `Request Deliver`"]);
+    assert!(gaps(test().exclude(|request| request.op != Accept)).is_empty());
 }
 
 #[test]
@@ -121,17 +118,17 @@ fn an_internal_action_that_a_goal_needs_must_be_taken() {
         accept(counts);
         counts.delivered = counts.accepted;
     });
-    assert!(weaknesses(delivers_all).is_empty());
+    assert!(gaps(delivers_all).is_empty());
 
     let keeps_the_last = test(|counts| {
         counts.delivered = counts.accepted;
         accept(counts);
     });
-    assert_eq!(weaknesses(keeps_the_last), ["no run showed the internal Deliver(2), which `goal` needs"]);
+    assert_eq!(gaps(keeps_the_last), ["no run showed the internal Deliver(2), which `goal` needs"]);
 }
 
 #[test]
-fn code_that_gives_up_before_its_goal_gets_a_warning() {
+fn giving_up_before_the_goal_is_a_gap() {
     let model = Machine::new(
         |_| vec![true, false],
         |counts: &Counts, accepts| next(counts, if accepts { Accept } else { Deliver(counts.delivered) }),
@@ -140,7 +137,7 @@ fn code_that_gives_up_before_its_goal_gets_a_warning() {
         accept(counts);
         counts.delivered = 1;
     });
-    assert_eq!(weaknesses(delivers_once.internal(|accepts| !accepts)), ["no run reached the goal of `goal`"]);
+    assert_eq!(gaps(delivers_once.internal(|accepts| !accepts)), ["no run reached the goal of `goal`"]);
 }
 
 #[test]
@@ -150,17 +147,17 @@ fn code_may_prefer_one_nested_kind_to_another() {
         _ => vec![Request { op: Accept }, Request { op: Deliver(0) }],
     };
     let accepting = driver(requests(actions), accept).may_choose(|_, _| true);
-    assert_eq!(weaknesses(accepting), ["the code never took `Request Deliver`"]);
+    assert_eq!(gaps(accepting), ["the code never took `Request Deliver`"]);
 }
 
 #[test]
-fn an_internal_action_that_no_goal_needs_gets_a_warning() {
+fn an_internal_action_that_no_goal_needs_is_a_gap() {
     let test = driver(outbox().eventually(|counts| counts.accepted == 3), accept).internal(|&op| op != Accept);
-    assert_eq!(weaknesses(test), ["no run showed the internal `Deliver`"]);
+    assert_eq!(gaps(test), ["no run showed the internal `Deliver`"]);
 }
 
 #[test]
-fn a_cache_that_keeps_nothing_gets_a_warning() {
+fn a_cache_that_keeps_nothing_is_a_gap() {
     #[derive(Clone, Copy, Debug, PartialEq)]
     enum Action {
         Put,
@@ -190,13 +187,13 @@ fn a_cache_that_keeps_nothing_gets_a_warning() {
     let compared = |keeps| cache(keeps).agree(|is_cached, model| model.equals("cached", *is_cached, |state| *state));
 
     for test in [&cache as &dyn Fn(bool) -> _, &compared] {
-        assert_eq!(weaknesses(test(false)), ["no comparison showed the code outside its initial state"]);
-        assert!(weaknesses(test(true)).is_empty());
+        assert_eq!(gaps(test(false)), ["no comparison showed the code outside its initial state"]);
+        assert!(gaps(test(true)).is_empty());
     }
 }
 
 #[test]
-fn code_that_is_stuck_in_a_model_too_large_to_count_gets_a_warning() {
+fn getting_stuck_in_a_model_too_large_to_count_is_a_gap() {
     let counter = |limit: u32| {
         let next = |&count: &u32, op| Some(count + u32::from(op == Accept));
         drive!(Machine::new(|_| vec![Accept, Reject], next))
@@ -210,8 +207,8 @@ fn code_that_is_stuck_in_a_model_too_large_to_count_gets_a_warning() {
             .max_transitions(99)
             .sample(200)
     };
-    assert_eq!(weaknesses(counter(1)), ["the code took only 3 of at least 100 transitions"]);
-    assert!(weaknesses(counter(u32::MAX)).is_empty());
+    assert_eq!(gaps(counter(1)), ["the code took only 3 of at least 100 transitions"]);
+    assert!(gaps(counter(u32::MAX)).is_empty());
 }
 
 #[test]
@@ -233,40 +230,67 @@ fn an_outcome_that_a_bool_names_must_be_chosen_too() {
             .may_choose(|_, _| true)
             .walk_steps(20)
     };
-    assert_eq!(weaknesses(limiter(0)), ["the code never took Submit { is_accepted: true }"]);
-    assert!(weaknesses(limiter(1)).is_empty());
+    assert_eq!(gaps(limiter(0)), ["the code never took Submit { is_accepted: true }"]);
+    assert!(gaps(limiter(1)).is_empty());
 }
 
-/// Runs itself in a child process, whose output libtest captures.
 #[test]
-fn only_weak_passes_print_past_the_capture() {
-    const IS_CHILD: &str = "PROOFMARK_TEST_WEAK_PASSES";
-    if env::var_os(IS_CHILD).is_some() {
-        correct().assert_ok();
-        check!(Counter { boundary: 5 });
-        check!(outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3));
-
-        // The specification may commit any value, but the test's cluster only ever commits one.
-        let specification = Machine::new(
-            |_| (0..30).collect(),
-            |&counts, value: u8| Some(if value == 0 { counts } else { Counts { accepted: value, delivered: 0 } }),
-        );
-        driver(specification, |counts| counts.accepted = 1).internal(|&value| value != 0).assert_ok();
-        return;
-    }
-
-    let name = thread::current().name().unwrap().to_owned();
-    let mut command = Command::new(env::current_exe().unwrap());
-    let output =
-        command.args([&name, "--exact"]).env(IS_CHILD, "1").env_remove("RUST_TEST_NOCAPTURE").output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-
-    let printed = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(
-        printed.lines().filter(|line| line.starts_with("warning")).collect::<Vec<_>>(),
-        [
-            format!("warning: test {name} passes, but the model's boundary leaves `goal` only partly tested"),
-            format!("warning: test {name} passes, but the code took only 2 of 900 transitions"),
-        ]
+fn a_complete_tour_of_a_small_part_of_the_model_is_a_gap() {
+    // The specification may commit any value, but the test's cluster only ever commits one.
+    let specification = Machine::new(
+        |_| (0..30).collect(),
+        |&counts, value: u8| Some(if value == 0 { counts } else { Counts { accepted: value, delivered: 0 } }),
     );
+    let test = driver(specification, |counts| counts.accepted = 1).internal(|&value| value != 0);
+    assert_eq!(gaps(test), ["the code took only 2 of 900 transitions"]);
+}
+
+#[test]
+fn an_accepted_gap_hides_no_other_of_its_kind() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    struct Reply(bool, bool);
+
+    // The code counts its replies, and never sets either flag.
+    let test = || {
+        let replies = |_: &u8| vec![Reply(false, false), Reply(false, true), Reply(true, false)];
+        drive!(Machine::new(replies, |&count, _| (count < 2).then_some(count + 1)))
+            .create(|_| Ok(()))
+            .perform(|(), _, step| step.returns(Reply(false, false), |model| *model.action))
+            .may_choose(|_, _| true)
+            .walk_steps(20)
+    };
+    assert_eq!(gaps(test()), ["the code never took Reply(false, true)", "the code never took Reply(true, false)"]);
+    let accepting = test().accept(["untaken-action:Reply with flag 2 true"]);
+    fails_with(accepting, "Machine is vacuous: the code never took Reply(true, false)");
+}
+
+#[test]
+fn a_short_sample_is_no_gap() {
+    let counter = Machine::new(|_| vec![()], |&count: &u32, ()| (count < 5_000).then_some(count + 1));
+    let test = drive!(counter).create(|_| Ok(0)).sample(20).perform(|count, (), step| {
+        *count += 1;
+        step.returns(*count, |model| *model.after)
+    });
+    assert!(gaps(test).is_empty());
+}
+
+#[test]
+fn a_goal_that_the_boundary_hides_is_a_gap_of_the_driver_too() {
+    let model = outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
+    let test = drive!(model).create(|&initial| Ok(initial)).walk_steps(0).perform(|counts, &op, step| {
+        *counts = next(counts, op).unwrap();
+        step.returns(*counts, |model| *model.after)
+    });
+    assert_eq!(gaps(test), ["the model's boundary leaves `goal` only partly tested"]);
+}
+
+#[test]
+fn a_trusted_boundary_is_no_gap() {
+    let model = outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
+    check!(Adapted::new(model).trust_boundary("goal"));
+}
+
+#[test]
+fn an_unused_acceptance_changes_nothing() {
+    assert_eq!(correct().accept(["few-transitions", "no-such-gap"]).assert_ok(), correct().assert_ok());
 }

@@ -140,11 +140,15 @@ fn early_walks_count_towards_the_timeout() {
     const TIMEOUT: Duration = Duration::from_millis(300);
     static RUNS: AtomicU64 = AtomicU64::new(0);
     // Ten steps leave a single one to the early walks, and its run uses up the time.
-    let driver = sum(Machine::new(|_| vec![1], |sum, addend| Some(sum + addend)), u64::MAX)
+    let driver = drive!(Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend)))
         .create(|_| {
             RUNS.fetch_add(1, Relaxed);
             std::thread::sleep(TIMEOUT);
             Ok(0)
+        })
+        .perform(|sum, addend, step| {
+            *sum += addend;
+            step.returns(*sum, |model| *model.after)
         })
         .max_transitions(2_000)
         .walk_steps(10)

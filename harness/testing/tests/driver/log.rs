@@ -104,6 +104,18 @@ pub(super) fn uncompared(perform: impl Fn(&mut Code, Action) -> Result + Send + 
     drive!(Log).create(|_| Ok(Code::default())).perform(move |code, &action, _| perform(code, action)).walk_steps(500)
 }
 
+pub(super) fn without_perform() -> Driver<Log, Code> {
+    by_equality(drive!(Log).create(|_| Ok(Code::default())).walk_steps(500))
+}
+
+pub(super) fn without_create() -> Driver<Log, Code> {
+    let driver = drive!(Log).walk_steps(500).perform(|code: &mut Code, &action, _| {
+        code.apply(action);
+        Ok(())
+    });
+    by_equality(driver)
+}
+
 /// Returns a driver whose code loses a durable record in a crash.
 pub(crate) fn lossy() -> Driver<Log, Code> {
     by_equality(uncompared_lossy())
@@ -127,13 +139,21 @@ pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
     message
 }
 
-/// Requires that a driver passes, and returns the clauses of its warning.
+/// Requires that a driver fails only by its gaps, if it has any, and passes with the call that its report prints.
+/// Returns their reasons.
 #[track_caller]
-pub(super) fn weaknesses<M, C>(driver: Driver<M, C>) -> Vec<String> {
-    let link = Link::of(driver);
-    let outcome = test::run(&link);
+pub(super) fn gaps<M, C>(driver: Driver<M, C>) -> Vec<String> {
+    let mut link = Link::of(driver);
+    let mut outcome = test::run(&link);
+    if !outcome.gaps.is_empty() {
+        let report = failure(|| test::require_conformance(&link, &outcome));
+        let (_, call) = report.split_once("`.accept(").expect("the report has the call");
+        let names: Vec<String> = serde_json::from_str(call.split_once(")`.").unwrap().0).unwrap();
+        link.config = link.config.accept(names.iter().map(String::as_str));
+        outcome = test::run(&link);
+    }
     test::require_conformance(&link, &outcome);
-    outcome.weaknesses
+    outcome.gaps.into_iter().map(|gap| gap.reason).collect()
 }
 
 /// Returns the numbered steps in the message of a failure, without the initial state.

@@ -136,16 +136,10 @@ fn endless_allocation_is_stopped() {
 }
 
 #[test]
-fn the_warning_about_a_replaced_perform_leaves_the_child_process() {
-    let output = in_own_process(|| {
-        let driver = lossy().perform(|code, &action, _| {
-            code.apply(action);
-            Ok(())
-        });
-        driver.child_process().assert_ok();
-    });
-    let text = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && text.contains("passes, but a second `perform` replaced the first"), "{text}");
+fn a_gap_fails_the_test_of_a_child_process() {
+    let test = || correct().internal(|&action| action == Sync).child_process();
+    fails_with(test(), "Log is vacuous: no run showed the internal `Sync`");
+    test().accept(["unseen-internal:Sync"]).assert_ok();
 }
 
 #[test]
@@ -157,9 +151,9 @@ fn a_replaced_hook_hides_no_panic() {
         let _kept = panic::take_hook();
         fails_with(dying_task(), start);
 
-        let replacing = dying_task().threads(1).create(|_| {
+        let replacing = dying_task().threads(1).agree(|_, _| {
             panic::set_hook(Box::new(|panic| eprintln!("{panic}")));
-            Ok(Code::default())
+            Ok(())
         });
         fails_with(replacing, start);
     });

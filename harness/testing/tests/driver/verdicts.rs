@@ -1,7 +1,7 @@
 //! A test passes only if it has tested what it claims.
 
 use super::log::{Code, Log, correct, fails_with, steps, uncompared_lossy};
-use crate::models::{Counter, Lamps, Lit};
+use crate::models::{Counter, Lamps, Lit, failure};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Property;
 use proofmark_testing::{Adapted, Config, drive};
@@ -116,14 +116,15 @@ fn endless_internal_steps_are_incomplete() {
 
 #[test]
 fn a_statement_without_effect_is_named() {
-    let coverage = correct().create(|_| Ok(Code::default())).sample(500).assert_ok();
-    assert_eq!(
-        coverage.reservations,
-        [
-            "not used: an earlier `create`, which a later one replaces",
-            "not used: `walk_steps`, which `sample` overrides"
-        ]
-    );
+    assert_eq!(correct().sample(500).assert_ok().reservations, ["not used: `walk_steps`, which `sample` overrides"]);
+}
+
+#[test]
+fn a_second_closure_is_refused() {
+    let message = |second: fn(Driver<Log, Code>) -> Driver<Log, Code>| failure(|| second(correct()).assert_ok());
+    assert_eq!(message(|driver| driver.create(|_| Ok(Code::default()))), "a test can have only one `create`");
+    assert_eq!(message(|driver| driver.perform_async(async |_, _, _| Ok(()))), "a test can have only one `perform`");
+    assert_eq!(message(|driver| driver.runtime(|_| {}).runtime(|_| {})), "a test can have only one `runtime`");
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! A log whose primary sends its backup one missing entry at a time.
 
-use super::{STEPS, passes, violates};
-use crate::driver::warnings::warns;
+use super::{STEPS, fails_with, passes, violates};
 use proofmark_testing::nodes::{Fault, Network, Nodes};
 use std::mem::take;
 
@@ -18,10 +17,12 @@ fn a_backlog_may_take_any_time() {
 }
 
 #[test]
-fn a_gap_that_only_a_further_proposal_repairs_gets_a_warning() {
-    warns("until a further proposal", || {
-        replicas(false).steps(STEPS).assert_ok();
-    });
+fn an_entry_that_only_a_further_proposal_brings_is_a_gap() {
+    let report = fails_with(replicas(false).steps(STEPS), "The `Nodes` test is incomplete: a member may lack decided");
+    assert!(report.contains(r#"add `.accept(["lagging-member"])`"#), "{report}");
+
+    let coverage = replicas(false).steps(STEPS).accept(["lagging-member"]).assert_ok();
+    assert_eq!(coverage.reservations, ["accepted: a member may lack decided values until a further proposal"]);
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn driver(rules: &'static Rules, planted: Planted<Bug>) -> Driver<Rules, (Table,
     };
     let config = Config { shards: 1, policy, planted, ..Config::default() };
 
-    drive!(rules.clone())
+    let driver = drive!(rules.clone())
         .create(move |_| {
             let table = Table::new(LockTable::with(config, RandomState::new()));
             let tasks: Vec<_> = (0..rules.owners).map(|_| Task::new(&table)).collect();
@@ -52,8 +52,20 @@ fn driver(rules: &'static Rules, planted: Planted<Bug>) -> Driver<Rules, (Table,
         // A future times out by being dropped, which is `Cancel`.
         .exclude(|action| matches!(action, Action::TimeOut(_)))
         .try_forbidden(|state| possible_calls(rules, state))
-        .walk_steps(1_000)
+        .walk_steps(1_000);
+    REFUSALS.iter().fold(driver, |driver, refusal| driver.refuses_with(&format!("{refusal:?}")))
 }
+
+/// The errors for a call that the model forbids. Under wait-die, that includes a request that would have to wait for an
+/// older owner. Under wound-wait, it includes each request of a wounded owner.
+const REFUSALS: [Refused; 6] = [
+    Refused::AlreadyHeld,
+    Refused::NotStronger,
+    Refused::NotWeaker,
+    Refused::WouldWait,
+    Refused::Died,
+    Refused::Wounded,
+];
 
 /// Polls the requests that are not granted, since a victim in the model learns at once that it is refused.
 fn poll_waiters(table: &Table, tasks: &mut [Task], victim_error: Option<Refused>) {

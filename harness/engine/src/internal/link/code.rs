@@ -7,7 +7,6 @@ use super::refusals::Refusals;
 use crate::driver::Result;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
-use std::collections::BTreeSet;
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,8 +18,6 @@ pub(crate) struct Code {
     pub(crate) perform: Option<Arc<Perform>>,
     pub(crate) agree: Vec<Arc<Agree>>,
     pub(crate) runtime: Option<Arc<BlockOn>>,
-    /// The names of the closures that a later one has replaced.
-    pub(crate) replaced: BTreeSet<&'static str>,
     pub(crate) panics: Policy,
     pub(crate) refusals: Refusals,
     /// `None` for the real machine.
@@ -38,10 +35,10 @@ pub(super) struct Scheduling {
     waiting_actions: Mutex<Vec<AnyAction>>,
 }
 
-pub(super) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
+pub(crate) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
 
-type Create = dyn for<'a> Fn(&'a AnyState) -> Pending<'a, Box<dyn Any>> + Send + Sync;
-type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
+pub(crate) type Create = dyn for<'a> Fn(&'a AnyState) -> Pending<'a, Box<dyn Any>> + Send + Sync;
+pub(crate) type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
 type Agree = dyn for<'a> Fn(&'a mut dyn Any, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
 type BlockOn = dyn Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync;
 

@@ -1,6 +1,7 @@
 //! The panics of a run, which its own thread, the code's threads and the supervisor share.
 //!
-//! A panic that ends a task or a thread fails the run. One that the code has evidently *survived* gets only a warning.
+//! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel. On
+//! a simulated machine, a panic that the code has evidently *survived* gets only a warning.
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
@@ -25,7 +26,7 @@ pub(crate) struct Policy {
     printed: Arc<Mutex<BTreeSet<String>>>,
     /// Whether the panics at each place are those of a task. It takes milliseconds to read a backtrace.
     is_of_task: Arc<Mutex<BTreeMap<String, bool>>>,
-    /// The text of the first panic that the code has survived, and that is not accepted.
+    /// The text of the first panic that the code has survived on a simulated machine, and that is not accepted.
     survived: Arc<Mutex<Option<String>>>,
 }
 
@@ -79,8 +80,8 @@ impl Policy {
         Some(format!("the code survived a panic that no `accept_panic` names: {}", abridge(&text, MAX_CHARACTERS)))
     }
 
-    /// Returns whether a panic that has not unwound out of the user's closures fails its run.
-    fn rejects(&self, panic: &Panic) -> bool {
+    /// Returns whether a panic that is not accepted has ended a task or a thread, on which the code may depend.
+    fn is_fatal(&self, panic: &Panic) -> bool {
         if self.accepts(&panic.text) {
             return false;
         }
@@ -137,7 +138,8 @@ impl Inbox {
                 return;
             }
             // A task's closed channel returns `None`, so any message may be that of `recv().await.expect(…)`.
-            if is_late_task || POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name)) {
+            let may_be_at_channel = is_late_task || POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name));
+            if may_be_at_channel && self.is_simulated() {
                 return self.policy.note_survived(&format!("after the drop, {text}"));
             }
         }
@@ -146,7 +148,7 @@ impl Inbox {
         let mut panics = self.panics();
         self.is_used.store(true, Relaxed);
         let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
-        let needs_frames = origin == Origin::Call && self.report.is_some() && !self.policy.accepts(&text);
+        let needs_frames = origin == Origin::Call && !self.is_simulated() && !self.policy.accepts(&text);
         let frames = if needs_frames { Some(Backtrace::force_capture()) } else { None };
         panics.push(Panic { origin, message, place: place_of(panic), text: text.clone(), backtrace, frames });
         drop(panics);
@@ -163,7 +165,7 @@ impl Inbox {
         self.is_closing.store(true, Relaxed);
     }
 
-    /// Notes whether the code's tasks are running after the drop. Their panics then get only a warning.
+    /// Notes whether the code's tasks are running after the drop. Many of them end at a closed channel then.
     pub(super) fn set_winding_down(&self, is_winding_down: bool) {
         self.is_winding_down.store(is_winding_down, Relaxed);
     }
@@ -201,32 +203,38 @@ impl Inbox {
             return None;
         }
         let panics = std::mem::take(&mut *self.panics());
-        let Some(Panic { origin, text, backtrace, .. }) = panics.iter().find(|panic| self.policy.rejects(panic)) else {
-            for panic in &panics {
-                self.policy.note_survived(&panic.text);
-            }
+        if let Some(Panic { origin, text, backtrace, .. }) = panics.iter().find(|panic| self.policy.is_fatal(panic)) {
+            let prefix = if *origin == Origin::Thread { IN_THREAD } else { "in another task: " };
+            return Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")));
+        }
+
+        let mut survived = panics.iter().filter(|panic| !self.policy.accepts(&panic.text));
+        if self.is_simulated() {
+            self.policy.note_survived(&survived.next()?.text);
             return None;
-        };
-        let prefix = match origin {
-            Origin::Call | Origin::Task => "in another task: ",
-            Origin::Thread => IN_THREAD,
-        };
-        Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")))
+        }
+        // A worker that the code has replaced may reach its closed channel at any time, also after the run.
+        let Panic { text, backtrace, .. } = survived.find(|panic| panic.origin == Origin::Call)?;
+        Some(Cause::Panic(format!("the code has caught this panic: {text}\n{ADVICE}{backtrace}")))
     }
 
     /// Returns whether a task or a thread has failed the run, whatever the current call returns.
     pub(super) fn has_failed(&self) -> bool {
-        self.panics().iter().any(|panic| panic.origin != Origin::Call && self.policy.rejects(panic))
+        self.panics().iter().any(|panic| panic.origin != Origin::Call && self.policy.is_fatal(panic))
     }
 
     /// Removes the panics that the user's closures have caught.
     pub(super) fn forgive_calls(&self) {
-        self.panics().retain(|panic| panic.origin != Origin::Call || self.policy.rejects(panic));
+        self.panics().retain(|panic| panic.origin != Origin::Call || self.policy.is_fatal(panic));
     }
 
     /// Returns whether no panic can be caught.
     pub(super) fn always_aborts(&self) -> bool {
         self.policy.aborts
+    }
+
+    fn is_simulated(&self) -> bool {
+        self.report.is_none()
     }
 
     fn is_first_at(&self, place: String) -> bool {
@@ -246,7 +254,8 @@ pub(super) fn is_at_closed_channel(message: &str) -> bool {
 
 /// Returns whether a panic's message has the error of a closed channel. Many workers end so when their owner is dropped.
 pub fn is_channel_error(message: &str) -> bool {
-    CHANNEL_ERRORS.iter().any(|name| message.contains(name))
+    // The second is the `RecvError` of tokio's broadcast channel.
+    CHANNEL_ERRORS.iter().any(|name| message.contains(name)) || message.ends_with(": Closed")
 }
 
 /// Reads the field from the `Debug` text, since its method is unstable. If that text changes, a panic that aborts is
@@ -294,4 +303,5 @@ const CHANNEL_ERRORS: [&str; 3] = ["RecvError", "SendError", ": Disconnected"];
 /// Parts of such errors that the code's own may have too, such as `AlreadyClosed` for a file.
 const POSSIBLE_CHANNEL_ERRORS: [&str; 2] = ["Closed", "Disconnected"];
 const MAX_CHARACTERS: usize = 300;
-const ADVICE: &str = "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message.";
+const ADVICE: &str =
+    "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message or file.";

@@ -15,35 +15,37 @@ pub(super) struct Need {
     pub(super) action: ActionId,
 }
 
-/// Returns the first property that needs one of the `is_unseen` actions. `is_taken` selects the edges of the runs.
-pub(super) fn unmet_need(
+/// Returns the properties that need one of the `is_unseen` actions. `is_taken` selects the edges of the runs.
+pub(super) fn unmet_needs(
     context: &Context,
     is_taken: &dyn Fn(&Edge) -> bool,
     is_unseen: &dyn Fn(ActionId) -> bool,
-) -> Option<Need> {
+) -> Vec<Need> {
     let graph = &context.graph;
     if !graph.action_ids().any(is_unseen) {
-        return None;
+        return Vec::new();
     }
     let incoming = LazyCell::new(|| incoming(graph, is_taken));
-    goals(context, is_taken).find_map(|Goal { property, is_met, pending }| {
+    let needs = goals(context, is_taken).filter_map(|Goal { property, is_met, pending }| {
         let needed = needed_actions(&incoming, is_met, is_unseen);
         let action = pending.into_iter().find_map(|state| needed[state as usize])?;
         Some(Need { property, action })
-    })
+    });
+    needs.collect()
 }
 
-/// Returns the first property whose goal no run has reached, although it needs no excluded action.
-pub(super) fn missed_goal(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> Option<&'static str> {
+/// Returns the properties whose goals no run has reached, although they need no excluded action.
+pub(super) fn missed_goals(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> Vec<&'static str> {
     let graph = &context.graph;
     let is_usable = |edge: &Edge| !graph.usage(edge.action).is_excluded();
+    let mut missed = Vec::new();
     for Goal { property, is_met, pending } in goals(context, is_taken) {
         let has_goal = |states: &[StateId]| states.iter().any(|&state| is_met[state as usize]);
         if !has_goal(&pending) && has_goal(&reach(graph, pending, &is_usable)) {
-            return Some(property);
+            missed.push(property);
         }
     }
-    None
+    missed
 }
 
 /// The goal of a liveness property.

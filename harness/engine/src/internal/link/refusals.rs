@@ -1,58 +1,56 @@
 //! The errors with which the code refuses a forbidden action.
 //!
 //! `perform` returns the errors of the test's own code too. If the code wrongly accepts an action, and the test then
-//! fails to decode the reply, that looks like a refusal.
+//! fails to decode the reply, that looks like a refusal. So the test must name the code's errors.
 
 use proofmark_check::text::abridge;
-use std::sync::{Arc, Mutex, PoisonError};
+use proofmark_child::internal::lock;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 
 /// The treatment of refusals in all runs of a link.
 #[derive(Clone, Default)]
 pub(crate) struct Refusals {
-    /// Parts of the texts of the errors that are refusals. Without any, every error is one.
+    /// Parts of the texts of the errors that are refusals.
     pub(crate) expected: Vec<String>,
-    /// The text of the first refusal that is probably an error of the test.
-    doubtful: Arc<Mutex<Option<String>>>,
+    /// Some errors of a test that expects none. Its runs go on after them, so that the report can list them.
+    unnamed: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Refusals {
-    /// Returns whether an error can be a refusal.
+    /// Returns whether a run can go on after this error for a forbidden action.
     pub(super) fn include(&self, error: &str) -> bool {
         self.expected.is_empty() || self.expected.iter().any(|part| error.contains(part))
     }
 
-    /// Notes an error that has counted as a refusal.
+    /// Notes an error after which a run has gone on.
     pub(super) fn note(&self, error: &str) {
         // A simulated machine must not wait for another one.
         if self.expected.is_empty()
-            && DECODING_ERRORS.iter().any(|start| error.starts_with(start))
-            && let Ok(mut doubtful) = self.doubtful.try_lock()
+            && let Ok(mut unnamed) = self.unnamed.try_lock()
         {
-            doubtful.get_or_insert_with(|| error.to_owned());
+            unnamed.insert(abridge(error, MAX_CHARACTERS));
+            if unnamed.len() > MAX_ERRORS {
+                unnamed.pop_last();
+            }
         }
     }
 
-    /// Returns a clause about a doubtful refusal.
-    pub(super) fn weakness(&self) -> Option<String> {
-        let error = self.doubtful.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        let error = abridge(&error, MAX_CHARACTERS);
-        Some(format!("a decoding error that no `refuses_with` names counted as a refusal: {error}"))
+    /// Returns the reason why the test cannot pass, with advice, if it names no error but the code has returned some.
+    pub(super) fn unnamed(&self) -> Option<String> {
+        let unnamed = lock(&self.unnamed);
+        let first = unnamed.first()?;
+        // This is usually the name of a variant, or the first word of a message.
+        let word = first.split(|character: char| !character.is_alphanumeric()).find(|word| !word.is_empty());
+        let errors: String = unnamed.iter().flat_map(|error| ["\n  ", error]).collect();
+        Some(format!(
+            "the test lacks `refuses_with`, so it cannot tell a refusal from an error of its own\n\
+             Forbidden actions ended with errors such as these:{errors}\n\
+             Name a part of each error that is a refusal, as in `.refuses_with({:?})`.",
+            word.unwrap_or(first)
+        ))
     }
 }
 
-/// The starts of the `Debug` texts of decoding errors: those of the standard library, and those with which `serde_json`,
-/// postcard, bincode and prost answer an empty or short reply.
-const DECODING_ERRORS: [&str; 11] = [
-    "ParseIntError",
-    "ParseFloatError",
-    "ParseBoolError",
-    "ParseCharError",
-    "Utf8Error",
-    "FromUtf8Error",
-    "TryFromSliceError",
-    "Error(\"EOF while parsing",
-    "DeserializeUnexpectedEnd",
-    "UnexpectedEnd",
-    "DecodeError",
-];
+const MAX_ERRORS: usize = 5;
 const MAX_CHARACTERS: usize = 300;

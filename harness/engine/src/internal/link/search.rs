@@ -67,18 +67,18 @@ pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -
     }
     let time = search.start.elapsed();
     let verdict = search.verdict(ended);
-    let mut weaknesses = Vec::new();
+    let mut gaps = Vec::new();
     if matches!(verdict, Verdict::Conforms) {
         if !is_complete {
             coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
         }
-        weaknesses = gaps::weaknesses(&search.tally, &mut coverage);
+        gaps = gaps::of_pass(&search.tally, &coverage);
     }
     spent.add_to(&mut coverage);
     Outcome {
         verdict,
         coverage,
-        weaknesses,
+        gaps,
         model: None,
         paths: search.paths,
         omits_variables: graph.omits_variables(),

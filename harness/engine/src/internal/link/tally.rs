@@ -230,12 +230,17 @@ impl<'a> Tally<'a> {
         self.names(|kind, moves| !kind.is_nested && selects(kind, moves))
     }
 
-    /// Returns the names of the selected kinds, if there are any. A kind stands for those that are nested in it.
+    /// Returns a list of the selected kinds, if there are any.
     fn names(&self, selects: impl Fn(&Kind, &Moves) -> bool) -> Option<String> {
+        let names: Vec<_> = self.outermost(selects).iter().map(|name| format!("`{name}`")).collect();
+        if names.is_empty() { None } else { Some(names.join(", ")) }
+    }
+
+    /// Returns the names of the selected kinds. A kind stands for those that are nested in it.
+    fn outermost(&self, selects: impl Fn(&Kind, &Moves) -> bool) -> Vec<&str> {
         let selected: Vec<_> = self.kinds.iter().filter(|(kind, moves)| selects(kind, moves)).collect();
         let outermost = selected.iter().filter(|(kind, _)| !selected.iter().any(|(other, _)| kind.is_within(other)));
-        let names: Vec<_> = outermost.map(|(kind, _)| format!("`{}`", kind.name)).collect();
-        if names.is_empty() { None } else { Some(names.join(", ")) }
+        outermost.map(|(kind, _)| &*kind.name).collect()
     }
 }
 

@@ -6,8 +6,8 @@ use crate::driver::Coverage;
 use crate::internal::environment::{Environment, Pin, unusable_pin};
 use crate::internal::page::with_pin_advice;
 use crate::internal::search::{in_turn, name_in_files, print_reservations};
-use crate::internal::steps::{plain, plain_lines};
-use crate::internal::{failure, model_failure, reservation};
+use crate::internal::steps::plain_lines;
+use crate::internal::{failure, model_failure};
 use crate::slow_build::SlowBuild;
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
@@ -31,11 +31,10 @@ pub(crate) fn assert_ok(mut link: Link) -> Coverage {
     require_conformance(&link, &outcome);
     if environment.time_limit.is_some_and(|limit| outcome.time >= limit) {
         let steps = count(outcome.coverage.steps);
-        outcome.weaknesses.push(format!("PROOFMARK_TIME_LIMIT ended its sample after {steps} steps"));
+        outcome.coverage.reservations.push(format!("PROOFMARK_TIME_LIMIT ended the sample after {steps} steps"));
     }
 
     println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));
-    warn(&outcome.weaknesses);
     outcome.coverage
 }
 
@@ -159,13 +158,6 @@ pub fn require_conformance(link: &Link, outcome: &Outcome) {
         Verdict::Incomplete(reason) => panic!("{name} is incomplete: {}\n{coverage}", plain_lines(reason)),
         Verdict::Vacuous(reason) => panic!("{name} is vacuous: {}\n{coverage}", plain_lines(reason)),
         Verdict::WrongModel => unreachable!("the model's verdict has failed the test"),
-    }
-}
-
-/// Prints one line that `cargo test` shows, if a test has passed with any of these weaknesses.
-pub fn warn(weaknesses: &[String]) {
-    if !weaknesses.is_empty() {
-        reservation::print(&plain(&weaknesses.join("; ")));
     }
 }
 

@@ -35,7 +35,7 @@ pub(in crate::internal::link) fn adapt_to(context: &Arc<Context>, failed: &Recor
 fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
     let hurried = experiment(link);
     hurried.code.scheduling.is_by_test.store(true, Relaxed);
-    if !hurried.run(watch).is_ok_and(|outcome| matches!(outcome.verdict, Verdict::Conforms)) {
+    if !hurried.search_for_divergence(watch).is_ok_and(|outcome| matches!(outcome.verdict, Verdict::Conforms)) {
         return false;
     }
 
@@ -49,7 +49,7 @@ fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
     lenient.roles.assigned.push((Role::InternalOrRequested, Arc::new(move |action| waiting.contains(action))));
     let Ok(graph) = Graph::new(&lenient.model, &lenient.roles) else { return false };
     passes(&Context::new(&lenient, graph, false), failed, Pace::Yielding, watch)
-        && lenient.run(watch).is_ok_and(|outcome| !matches!(outcome.verdict, Verdict::Diverges(_)))
+        && lenient.search_for_divergence(watch).is_ok_and(|outcome| !matches!(outcome.verdict, Verdict::Diverges(_)))
 }
 
 fn experiment(link: &Link) -> Link {

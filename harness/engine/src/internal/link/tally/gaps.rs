@@ -1,10 +1,14 @@
-//! The gaps that make a result vacuous, or a pass much weaker than it looks.
+//! The omissions that make a result vacuous, and the lesser gaps that a test can accept.
 //!
 //! Every outer kind must run. The rules for nested kinds are milder, since a nested variant may be a mere argument: no
 //! model of locks enables `Upgrade(Shared)`.
 
 use super::Tally;
 use crate::driver::Coverage;
+use crate::internal::gaps::{
+    FEW_TRANSITIONS, Gap, HELD_BACK_TASKS, INEFFECTIVE_ACTION, INITIAL_STATE_ONLY, MISSED_GOAL, THREAD_LOCAL_STATE,
+    UNSEEN_INTERNAL, UNTAKEN_ACTION,
+};
 use crate::internal::link::graph::{ActionId, Edge};
 use crate::internal::link::kinds::Kind;
 use crate::internal::link::liveness::{self, Need};
@@ -22,78 +26,77 @@ pub(in crate::internal::link) fn vacuity(tally: &Tally<'_>, is_complete: bool) -
         .or_else(|| standstill(tally))
 }
 
-/// Returns the clauses that make a pass much weaker than it looks. Adds those to the coverage that it does not show.
-pub(in crate::internal::link) fn weaknesses(tally: &Tally<'_>, coverage: &mut Coverage) -> Vec<String> {
-    let mut clauses = Vec::new();
+/// Returns the gaps of a result that is not vacuous.
+pub(in crate::internal::link) fn of_pass(tally: &Tally<'_>, coverage: &Coverage) -> Vec<Gap> {
+    let mut gaps = Vec::new();
     // Each step of a test of crash points is repeated for hundreds of crashes, so a small sample is usual there.
     let is_sample_of_crashes = tally.context.link.code.machine.is_some() && !coverage.is_complete;
     if !is_sample_of_crashes {
-        clauses.extend(small_share(tally, coverage));
-    }
-    if let Some(names) = tally.names(is_unseen_internal) {
-        clauses.push(format!("no run showed the internal {names}"));
+        gaps.extend(few_transitions(tally, coverage));
     }
 
-    let shown = clauses.len();
+    for name in tally.outermost(is_unseen_internal) {
+        gaps.push(UNSEEN_INTERNAL.gap_of(name, format!("no run showed the internal `{name}`")));
+    }
     let is_untested = |kind: &Kind, moves: &Moves| {
         // Correct code need never choose an outcome that changes nothing, such as a refusal.
         let is_optional = kind.is_enabled && !kind.has_change && !tally.graph.roles.choices.is_empty();
         is_missing(kind, moves) && !is_optional
     };
-    if let Some(names) = tally.names(is_untested) {
-        clauses.push(format!("the code never took {names}"));
+    for name in tally.outermost(is_untested) {
+        gaps.push(UNTAKEN_ACTION.gap_of(name, format!("the code never took `{name}`")));
     }
-    if let Some(names) = tally.names(|_, moves| moves.taken > 0 && is_always_declined(moves)) {
-        clauses.push(format!("{names} never changed the state"));
+    for name in tally.outermost(|_, moves| moves.taken > 0 && is_always_declined(moves)) {
+        gaps.push(INEFFECTIVE_ACTION.gap_of(name, format!("`{name}` never changed the state")));
     }
-    // This is right for a queue that delivers at once, so it is not vacuous.
+    // This is right for a queue that delivers at once, so a test can accept it.
     if !tally.has_left_initial && tally.total().internal > 0 {
-        clauses.push("no comparison showed the code outside its initial state".to_owned());
+        gaps.push(INITIAL_STATE_ONLY.gap("no comparison showed the code outside its initial state"));
     }
     if coverage.is_complete {
-        clauses.extend(missing_internal_action(tally).or_else(|| missed_goal(tally)));
-        clauses.extend(unchosen_flag(tally));
+        gaps.extend(missed_goals(tally));
+        gaps.extend(unchosen_flags(tally));
     }
-    clauses.extend(weaknesses_of_runs(tally));
-    coverage.reservations.extend_from_slice(&clauses[shown..]);
-    clauses
+    gaps.extend(relaxed_rules(tally));
+    gaps
 }
 
-fn small_share(tally: &Tally<'_>, coverage: &Coverage) -> Option<String> {
+/// Finds code that stays within a small part of the model. A short sample takes few transitions too, but it is weak
+/// only if its steps mostly repeat each other.
+fn few_transitions(tally: &Tally<'_>, coverage: &Coverage) -> Option<Gap> {
     let is_small_share_of = |all: u64| coverage.taken * 100 < all * MIN_PERCENT;
-    let all = match coverage.transitions {
-        Some(all) if is_small_share_of(all) => count(all),
-        // Any sample of an endless model is a small share, so it is weak only if its steps mostly repeat each other.
-        None if is_small_share_of(coverage.steps - coverage.generated) => {
-            let known = tally.graph.edges.iter().filter(|edge| tally.graph.is_transition(edge)).count() as u64;
-            if !is_small_share_of(known) {
-                return None;
-            }
-            format!("at least {}", count(known))
-        }
-        _ => return None,
+    let may_be_stuck = if coverage.is_complete {
+        // Without choices, a complete tour leaves out only what the test excludes.
+        !tally.graph.roles.is_deterministic()
+    } else {
+        is_small_share_of(coverage.steps - coverage.generated)
     };
-    Some(format!("the code took only {} of {all} transitions", count(coverage.taken)))
+    if !may_be_stuck {
+        return None;
+    }
+
+    let known = tally.graph.edges.iter().filter(|edge| tally.graph.is_transition(edge)).count() as u64;
+    if !is_small_share_of(known - coverage.excluded) {
+        return None;
+    }
+    let at_least = if coverage.transitions.is_some() { "" } else { "at least " };
+    let reason = format!("the code took only {} of {at_least}{} transitions", count(coverage.taken), count(known));
+    Some(FEW_TRANSITIONS.gap(reason))
 }
 
-fn weaknesses_of_runs(tally: &Tally<'_>) -> Vec<String> {
+/// Returns a gap for each rule that the search has relaxed after a failure, to see whether that was its only cause.
+fn relaxed_rules(tally: &Tally<'_>) -> Vec<Gap> {
     let code = &tally.context.link.code;
-    let mut clauses = Vec::new();
+    let mut gaps = Vec::new();
     if tally.context.conditions().needs_new_threads {
-        clauses
-            .push("each run got a new thread, since the thread-local state of one run made the next one fail".into());
+        let reason = "each run got a new thread, since the thread-local state of one run made the next one fail";
+        gaps.push(THREAD_LOCAL_STATE.gap(reason));
     }
     if code.runtime.is_some() && !code.yields() {
-        clauses.push(
-            "background tasks ran only while an action waited, since the model allows their work only then".into(),
-        );
+        let reason = "background tasks ran only while an action waited, since the model allows their work only then";
+        gaps.push(HELD_BACK_TASKS.gap(reason));
     }
-    clauses.extend(code.refusals.weakness());
-    // A test of crash points asks after its recoveries.
-    if code.machine.is_none() {
-        clauses.extend(code.panics.weakness());
-    }
-    clauses
+    gaps
 }
 
 pub(super) fn is_unseen_internal(kind: &Kind, moves: &Moves) -> bool {
@@ -139,7 +142,7 @@ fn untested_actions(tally: &Tally<'_>) -> Option<String> {
 }
 
 /// Finds kinds for which the code changed nothing whenever a request would have changed the state. Code that always
-/// prefers `Route(Primary)` to `Route(Backup)` has done its work, and gets only a warning.
+/// prefers `Route(Primary)` to `Route(Backup)` has done its work, and has only a gap.
 fn declined_actions(tally: &Tally<'_>, is_complete: bool) -> Option<String> {
     let is_declined = |moves: &Moves| {
         is_always_declined(moves) && moves.replaced == 0 && (is_complete || moves.declined >= MIN_DECLINED)
@@ -157,24 +160,54 @@ fn missing_internal_kind(tally: &Tally<'_>) -> Option<String> {
     let is_unseen = |action| tally.graph.kinds_of(action).any(|kind| tally.kinds[kind].1.internal == 0);
     Some(format!(
         "{}\nGive the code the time and the sizes that it needs for this step, and compare its effect in `agree`.",
-        unmet_need(tally, &is_unseen)?
+        unmet_needs(tally, &is_unseen).first()?.reason
     ))
 }
 
-/// Finds a needed action although others of its kind were taken. The code may only wait for a full batch.
-fn missing_internal_action(tally: &Tally<'_>) -> Option<String> {
-    if !tally.graph.roles.has_internal_steps() {
-        return None;
+/// Finds code that never takes one action that a goal needs, although it takes others of that kind. It may only wait for
+/// a full batch. Also finds code that takes each such action, but gives up before it gets to the goal.
+fn missed_goals(tally: &Tally<'_>) -> Vec<Gap> {
+    let graph = tally.graph;
+    if graph.roles.is_deterministic() {
+        return Vec::new();
     }
-    let mut is_taken = vec![false; tally.graph.action_ids().len()];
-    for (edge, used) in tally.graph.edges.iter().zip(&tally.edges) {
+    let mut is_taken = vec![false; graph.action_ids().len()];
+    for (edge, used) in graph.edges.iter().zip(&tally.edges) {
         is_taken[edge.action as usize] |= used.is_taken;
     }
-    unmet_need(tally, &|action| !is_taken[action as usize])
+
+    let mut gaps = unmet_needs(tally, &|action| !is_taken[action as usize]);
+    for property in liveness::missed_goals(tally.context, &|edge| tally.edges[edge.id as usize].is_taken) {
+        let gap = MISSED_GOAL.gap_of(property, format!("no run reached the goal of `{property}`"));
+        if gaps.iter().all(|other| other.name() != gap.name()) {
+            gaps.push(gap);
+        }
+    }
+    gaps
 }
 
-/// Finds an outcome that the code never chose, if a `bool` names it and so gives it no kind of its own.
-fn unchosen_flag(tally: &Tally<'_>) -> Option<String> {
+fn unmet_needs(tally: &Tally<'_>, is_unseen: &dyn Fn(ActionId) -> bool) -> Vec<Gap> {
+    let graph = tally.graph;
+    let is_taken = |edge: &Edge| tally.edges[edge.id as usize].is_taken;
+    let is_unseen = |action| graph.usage(action).is_internal && is_unseen(action);
+    let gap = |Need { property, action }| {
+        let action = debug_line(graph.action(action));
+        MISSED_GOAL.gap_of(property, format!("no run showed the internal {action}, which `{property}` needs"))
+    };
+    liveness::unmet_needs(tally.context, &is_taken, &is_unseen).into_iter().map(gap).collect()
+}
+
+/// The value of one `bool` in the actions of a kind.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Flag {
+    kind: usize,
+    /// The position among the action's `bool`s, from 1.
+    position: usize,
+    value: bool,
+}
+
+/// Finds the outcomes that the code never chose, if a `bool` names them and so gives them no kinds of their own.
+fn unchosen_flags(tally: &Tally<'_>) -> Vec<Gap> {
     let graph = tally.graph;
     let mut taken = BTreeSet::new();
     let mut offered = BTreeSet::new();
@@ -191,33 +224,21 @@ fn unchosen_flag(tally: &Tally<'_>) -> Option<String> {
         }
     }
 
-    // Each flag is a kind, a position among the action's `bool`s, and a value.
-    let flags = |&action: &ActionId| -> Vec<(usize, usize, bool)> {
+    let flags = |action: ActionId| -> Vec<Flag> {
         let text = debug_line(graph.action(action));
         let values = text.split(|c: char| !c.is_alphanumeric() && c != '_').filter_map(|word| word.parse().ok());
-        values.enumerate().map(|(position, value)| (graph.kind(action), position, value)).collect()
+        values.zip(1..).map(|(value, position)| Flag { kind: graph.kind(action), position, value }).collect()
     };
-    let mut chosen = BTreeSet::new();
-    chosen.extend(taken.iter().flat_map(flags));
-    let action = offered.into_iter().find(|action| flags(action).iter().any(|flag| !chosen.contains(flag)))?;
-    Some(format!("the code never took {}", debug_line(graph.action(action))))
-}
-
-/// Finds code that takes each action that a goal needs, but gives up before it gets there.
-fn missed_goal(tally: &Tally<'_>) -> Option<String> {
-    if tally.graph.roles.is_deterministic() {
-        return None;
+    let mut seen: BTreeSet<_> = taken.into_iter().flat_map(flags).collect();
+    let mut gaps = Vec::new();
+    for action in offered {
+        for Flag { kind, position, value } in flags(action).into_iter().filter(|&flag| seen.insert(flag)) {
+            let subject = format!("{} with flag {position} {value}", graph.kinds[kind].name);
+            let reason = format!("the code never took {}", debug_line(graph.action(action)));
+            gaps.push(UNTAKEN_ACTION.gap_of(&subject, reason));
+        }
     }
-    let property = liveness::missed_goal(tally.context, &|edge| tally.edges[edge.id as usize].is_taken)?;
-    Some(format!("no run reached the goal of `{property}`"))
-}
-
-fn unmet_need(tally: &Tally<'_>, is_unseen: &dyn Fn(ActionId) -> bool) -> Option<String> {
-    let graph = tally.graph;
-    let is_taken = |edge: &Edge| tally.edges[edge.id as usize].is_taken;
-    let is_unseen = |action| graph.usage(action).is_internal && is_unseen(action);
-    let Need { property, action } = liveness::unmet_need(tally.context, &is_taken, &is_unseen)?;
-    Some(format!("no run showed the internal {}, which `{property}` needs", debug_line(graph.action(action))))
+    gaps
 }
 
 /// Finds code that has done nothing, whatever the kinds of its actions.
@@ -242,7 +263,7 @@ fn standstill(tally: &Tally<'_>) -> Option<String> {
     ))
 }
 
-/// Share of the transitions below which a pass is weak.
+/// Share of the transitions below which a test has a gap.
 const MIN_PERCENT: u64 = 10;
 /// Number of declined requests from which a sample shows that the code avoids a kind.
 const MIN_DECLINED: u64 = 20;
