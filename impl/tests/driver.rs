@@ -165,7 +165,7 @@ async fn used_directory_with(options: &wal::Options) -> tempfile::TempDir {
         let storage = Storage::open(directory.path(), options.clone()).unwrap();
         let driver = Driver::<Journal>::recover(storage, &0, Options::default()).unwrap();
         let handle = driver.handle();
-        driver.run(Lossy, async { _ = handle.call(record.repeat(100).into()).await.unwrap() }).await.unwrap();
+        driver.run(Lossy, async { handle.call(record.repeat(100).into()).await.unwrap() }).await.unwrap();
     }
     directory
 }

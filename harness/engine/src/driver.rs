@@ -609,8 +609,8 @@ impl<M, C> Driver<M, C> {
         self
     }
 
-    /// Accepts these gaps, such as `unseen-internal:Compact` for an internal action that no run has shown. A test with a
-    /// gap fails, and prints the call that accepts it.
+    /// Accepts these gaps, such as `unseen-internal:Compact` for an internal action that no run has shown. A test with
+    /// a gap fails, and prints the call that accepts it.
     pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
         self.link.config.accepted.extend(gaps);
         self

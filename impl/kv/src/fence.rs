@@ -63,7 +63,7 @@ impl Fence {
         if let Some(holder) = &holder {
             fence = fence.for_lock(&holder.lock, holder.issuer);
         } else if let Some(lock) = holder::lock_of(sequencer) {
-            fence.check_lock(&lock).map_err(failure)?;
+            fence.check_lock(&lock).map_err(|error| failure(&error))?;
         }
 
         let inside = match fence.enter(sequencer) {
@@ -73,7 +73,7 @@ impl Fence {
             }
             result => result,
         };
-        let inside = inside.map_err(failure)?;
+        let inside = inside.map_err(|error| failure(&error))?;
         // The command and its children inherit this copy.
         fcntl(inside.file(), FcntlArg::F_DUPFD(FIRST_DESCRIPTOR)).map_err(io::Error::from)?;
         Ok(inside)
@@ -133,7 +133,7 @@ impl Fence {
     }
 }
 
-fn failure(error: FenceError) -> Failure {
+fn failure(error: &FenceError) -> Failure {
     match error {
         FenceError::Stale(stale) => Failure(Exit::Stale, format!("{stale}; the command was not run")),
         FenceError::OtherLock { .. } => Failure(Exit::Stale, error.to_string()),

@@ -29,7 +29,8 @@ pub enum Acceptance {
     NoCopy,
     /// The copy has taken the place of the original at this path, which now counts as a copy.
     ReplacesOriginal(PathBuf),
-    /// The copy is accepted, but its original is gone, elsewhere or read-only. If that still exists, it could be opened.
+    /// The copy is accepted, but its original is gone, elsewhere or read-only. If that still exists, it could be
+    /// opened.
     OriginalNotReached,
 }
 

@@ -1,4 +1,5 @@
-//! Gaps: the promises of a test that its runs have not checked. Each fails the test, unless the test accepts it by name.
+//! Gaps: the promises of a test that its runs have not checked. Each fails the test, unless the test accepts it by
+//! name.
 //!
 //! A tool reports the gaps of a search that has found no violation, and [`Accepted::check`] turns them into its
 //! verdict. `docs/reference/verdicts.md` lists all kinds.
@@ -151,9 +152,9 @@ kinds! {
     FEW_TRANSITIONS = "few-transitions", Vacuous,
         "Check whether the code gets stuck, and add the requests and faults that lead to the other transitions.";
     THREAD_LOCAL_STATE = "thread-local-state", Incomplete,
-        "Reset the test's thread-locals in `create`. If they are the code's own, one instance leaks state into the next.";
+        "Reset the test's thread-locals in `create`. If they are the code's own, one instance affects the next.";
     HELD_BACK_TASKS = "held-back-tasks", Incomplete,
-        "The code differs from the model if they run earlier. If they may, select that action with `internal_or_requested`.";
+        "If the tasks may do their work earlier, select the action that waits with `internal_or_requested`.";
 
     LAGGING_MEMBER = "lagging-member", Incomplete,
         "Add `.catches_up_without_requests()` to see such a run.";

@@ -28,7 +28,8 @@ pub fn warn(weaknesses: &[String]) {
     }
 }
 
-/// Fails the test unless the verdict is *ok*. With the model, the page of a violation can show its processes and messages.
+/// Fails the test unless the verdict is *ok*. With the model, the page of a violation can show its processes and
+/// messages.
 #[track_caller]
 pub(crate) fn require_ok_of(model: Option<&AnyModel>, title: &str, judgement: &Judgement, next: &str) {
     match judgement.verdict {

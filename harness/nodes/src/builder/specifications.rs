@@ -46,8 +46,8 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Requires `catching up` also after the last request: every member learns the whole log. Some protocols notice a
-    /// missing entry only at a later one. So without this, the test fails only with the gap `lagging-member`, which it can
-    /// [accept](Self::accept).
+    /// missing entry only at a later one. So without this, the test fails only with the gap `lagging-member`, which it
+    /// can [accept](Self::accept).
     pub fn catches_up_without_requests(mut self) -> Self {
         self.test.log.catches_up_without_requests = true;
         self

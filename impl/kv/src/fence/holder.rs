@@ -37,7 +37,11 @@ impl Holder {
 
     /// Returns the holder that the environment describes, if it has this sequencer.
     pub(super) fn with_sequencer(sequencer: u64) -> Result<Option<Self>> {
-        let Some((lock, cluster)) = lock_of(sequencer).zip(env::var_os(CLUSTER)) else { return Ok(None) };
+        if !is_in_environment(sequencer) {
+            return Ok(None);
+        }
+        let Some(cluster) = env::var_os(CLUSTER) else { return Ok(None) };
+        let lock = env::var(LOCK).map_err(|_| usage(format!("{LOCK} is missing; pass it on with {CLUSTER}")))?;
         let issuer = cluster.to_str().and_then(|text| text.parse().ok());
         let issuer =
             issuer.ok_or_else(|| usage(format!("{CLUSTER} names no cluster; pass on the value from `lock`")))?;
@@ -63,8 +67,11 @@ impl Holder {
 
 /// Returns the name of the lock in the environment, if its holder has this sequencer.
 pub(super) fn lock_of(sequencer: u64) -> Option<String> {
-    let of_holder: u64 = env::var(SEQUENCER).ok()?.parse().ok()?;
-    if of_holder == sequencer { env::var(LOCK).ok() } else { None }
+    if is_in_environment(sequencer) { env::var(LOCK).ok() } else { None }
+}
+
+fn is_in_environment(sequencer: u64) -> bool {
+    env::var(SEQUENCER).is_ok_and(|text| text.parse() == Ok(sequencer))
 }
 
 const LOCK: &str = "PROOFMARK_LOCK";

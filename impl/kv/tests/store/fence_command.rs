@@ -215,6 +215,8 @@ async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     assert_has(&shell.run(&format!("{first} b {without_cluster}"), 77).await, "f is the fence of lock \"a\"");
     let empty = shell.run(&format!("{first} b -- env PROOFMARK_LOCK_CLUSTER= {enter}"), 2).await;
     assert_has(&empty, "PROOFMARK_LOCK_CLUSTER names no cluster");
+    let unnamed = shell.run(&format!("{second} a -- env -u PROOFMARK_LOCK {enter}"), 2).await;
+    assert_has(&unnamed, "PROOFMARK_LOCK is missing");
     assert_eq!(fs::read(&file).unwrap(), before);
     shell.run(&format!("{first} a {without_cluster}"), 0).await;
     shell.run(&format!("{first} a {fence}"), 0).await;

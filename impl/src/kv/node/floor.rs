@@ -46,7 +46,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     }
 
     /// Returns how long a holder of the cluster before a restore may still rely on its lease. That cluster has stopped
-    /// before this node's start, so the node counts from there. The first leader's clock spares later restarts the wait.
+    /// before this node's start, so the node counts from there. The first leader's clock spares later restarts the
+    /// wait.
     pub(super) fn restore_delay(&self, now: Time) -> Duration {
         let tail = &self.store().tail;
         if !tail.awaits_floor && !tail.locks.is_restored() {

@@ -99,8 +99,8 @@ impl Backups {
 
     /// Begins a download, and answers operation `id` with its first part.
     ///
-    /// `nodes` has the node with the clone of each shard. The `control` group must have been read after the shards were pinned, so
-    /// that no key holds a later sequencer than the lock service in the same file.
+    /// `nodes` has the node with the clone of each shard. The `control` group must have been read after the shards were
+    /// pinned, so that no key holds a later sequencer than the lock service in the same file.
     pub(super) fn start(
         &mut self,
         now: Time,

@@ -18,8 +18,8 @@ const ENDS_EARLY: &[(Link, &str)] = &[
     (Link::ModelDrivenTests, "Checkpoint"),
     (Link::ClientHistories, ATOMIC),
 ];
-/// The same evidence, for a bug that breaks atomicity only after two listings and a crash before the sync. The sample of
-/// client histories does not reach that.
+/// The same evidence, for a bug that breaks atomicity only after two listings and a crash before the sync. The sample
+/// of client histories does not reach that.
 const ENDS_EARLY_WITH_RARE_HARM: &[(Link, &str)] =
     &[(Link::Refinement, REFINES), (Link::TraceValidation, REFINES), (Link::ModelDrivenTests, "Checkpoint")];
 /// The evidence of a wrong checkpoint. The exhaustive search reports that the code never takes the correct one.

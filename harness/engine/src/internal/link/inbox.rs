@@ -1,7 +1,7 @@
 //! The panics of a run, which its own thread, the code's threads and the supervisor share.
 //!
-//! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel. On
-//! a simulated machine, a panic that the code has evidently *survived* gets only a warning.
+//! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel.
+//! On a simulated machine, a panic that the code has evidently *survived* gets only a warning.
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;

@@ -164,8 +164,8 @@ fn missing_internal_kind(tally: &Tally<'_>) -> Option<String> {
     ))
 }
 
-/// Finds code that never takes one action that a goal needs, although it takes others of that kind. It may only wait for
-/// a full batch. Also finds code that takes each such action, but gives up before it gets to the goal.
+/// Finds code that never takes one action that a goal needs, although it takes others of that kind. It may only wait
+/// for a full batch. Also finds code that takes each such action, but gives up before it gets to the goal.
 fn missed_goals(tally: &Tally<'_>) -> Vec<Gap> {
     let graph = tally.graph;
     if graph.roles.is_deterministic() {
