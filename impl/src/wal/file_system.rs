@@ -157,11 +157,11 @@ impl FileSystem for Disk {
         let mut options = fs::File::options();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        Ok(Box::new(DiskFile::new(options.write(true).create(true).truncate(true).open(path)?)?))
+        Ok(Box::new(DiskFile::new(options.write(true).create(true).truncate(true).open(path)?)))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(DiskFile::new(fs::File::options().write(true).open(path)?)?))
+        Ok(Box::new(DiskFile::new(fs::File::options().write(true).open(path)?)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -185,8 +185,8 @@ struct DiskFile {
 }
 
 impl DiskFile {
-    fn new(file: fs::File) -> io::Result<Self> {
-        Ok(Self { counts_names: has_name(&file.metadata()?), file })
+    fn new(file: fs::File) -> Self {
+        Self { counts_names: has_name(&file).unwrap_or(false), file }
     }
 }
 
@@ -204,7 +204,7 @@ impl File for DiskFile {
     fn sync(&mut self) -> io::Result<()> {
         self.file.sync_data()?;
         // The sync of a deleted file succeeds, although no later process can read it.
-        if self.counts_names && !has_name(&self.file.metadata()?) {
+        if self.counts_names && !has_name(&self.file)? {
             return Err(io::Error::new(ErrorKind::NotFound, "the file was deleted or replaced while it was in use"));
         }
         Ok(())
@@ -214,22 +214,33 @@ impl File for DiskFile {
     #[cfg(unix)]
     fn close_deleted(self: Box<Self>) {
         // A file with another name may be someone's backup.
-        let bytes =
-            self.file.metadata().ok().filter(|metadata| !has_name(metadata)).map_or(0, |metadata| metadata.len());
+        if has_name(&self.file).unwrap_or(true) {
+            return;
+        }
+        let bytes = self.file.metadata().map_or(0, |metadata| metadata.len());
         let mut lengths = (1..bytes.div_ceil(FREE_STEP_BYTES)).rev().map(|steps| steps * FREE_STEP_BYTES);
         // After an error, closing frees the rest.
         let _ = lengths.try_for_each(|length| self.file.set_len(length).and_then(|()| self.file.sync_data()));
     }
 }
 
-#[cfg(unix)]
-fn has_name(metadata: &fs::Metadata) -> bool {
-    std::os::unix::fs::MetadataExt::nlink(metadata) > 0
+/// Asks only for the number of links. Once a file's times were read, as `fstat` does, Linux 6.13 gives its next write
+/// a new time. The next sync may then have to write the inode too, and take half as long again.
+#[cfg(target_os = "linux")]
+fn has_name(file: &fs::File) -> io::Result<bool> {
+    use rustix::fs::{AtFlags, StatxFlags, statx};
+
+    Ok(statx(file, c"", AtFlags::EMPTY_PATH, StatxFlags::NLINK)?.stx_nlink > 0)
+}
+
+#[cfg(all(unix, not(target_os = "linux")))]
+fn has_name(file: &fs::File) -> io::Result<bool> {
+    Ok(std::os::unix::fs::MetadataExt::nlink(&file.metadata()?) > 0)
 }
 
 #[cfg(not(unix))]
-fn has_name(_: &fs::Metadata) -> bool {
-    true
+fn has_name(_: &fs::File) -> io::Result<bool> {
+    Err(ErrorKind::Unsupported.into())
 }
 
 #[derive(Debug)]
