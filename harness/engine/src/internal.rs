@@ -5,6 +5,7 @@ pub(crate) mod discovery;
 pub mod environment;
 pub mod explanation;
 pub mod failure;
+pub mod gaps;
 mod given_path;
 pub mod isolation;
 pub mod kind;
@@ -19,7 +20,7 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub use proofmark_child::internal::{gaps, output, set_once};
+pub use proofmark_child::internal::{output, set_once};
 pub(crate) use proofmark_child::internal::{repeat, reservation};
 
 use crate::Config;

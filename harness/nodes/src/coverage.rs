@@ -2,14 +2,15 @@
 
 use crate::Fault;
 use crate::checker::{Purpose, Witnesses};
+use crate::gaps::{
+    FEW_DECISIONS, INEFFECTIVE_FAULT, LAGGING_MEMBER, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH,
+    PARTLY_JUDGED,
+};
 use crate::measure::{Failover, MAX_TIMEOUTS, Measures};
 use crate::run::{Failed, Finished, Source};
 use crate::test::Test;
 use proofmark_check::text::{count, plural};
-use proofmark_child::internal::gaps::{
-    FEW_DECISIONS, Gap, INEFFECTIVE_FAULT, LAGGING_MEMBER, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH,
-    PARTLY_JUDGED,
-};
+use proofmark_child::internal::gaps::Gap;
 use std::fmt;
 use std::time::Duration;
 

@@ -90,6 +90,7 @@ mod clock;
 mod contract;
 mod coverage;
 mod event;
+mod gaps;
 mod links;
 mod measure;
 mod page;

@@ -2,8 +2,9 @@
 //! name.
 //!
 //! A tool reports the gaps of a search that has found no violation, and [`Accepted::check`] turns them into its
-//! verdict. `docs/reference/verdicts.md` lists all kinds.
+//! verdict. Each tool declares its kinds with `gap_kinds!`, and `docs/reference/verdicts.md` lists all of them.
 
+use super::repeat::quote;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -21,6 +22,17 @@ pub struct Gap {
 #[derive(Clone, Debug, Default)]
 pub struct Accepted {
     names: BTreeSet<String>,
+    spelling: Spelling,
+}
+
+/// The way in which the users of a tool accept gaps.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Spelling {
+    /// `.accept(["NAME"])` in Rust.
+    #[default]
+    Method,
+    /// `--accept NAME` on a command line.
+    Flag,
 }
 
 /// The verdict of a test with gaps that it has not accepted.
@@ -63,12 +75,18 @@ impl Kind {
         Gap { subject: Some(subject.to_owned()), ..self.gap(reason) }
     }
 
-    const fn new(name: &'static str, verdict: Verdict, advice: &'static str) -> Self {
+    /// Declares a kind. Use `gap_kinds!`, which also lists it.
+    pub const fn new(name: &'static str, verdict: Verdict, advice: &'static str) -> Self {
         Self { name, verdict, advice }
     }
 }
 
 impl Gap {
+    /// Returns its kind.
+    pub fn kind(&self) -> Kind {
+        self.kind
+    }
+
     /// Returns the name that accepts exactly this gap: `KIND`, or `KIND:SUBJECT`.
     pub fn name(&self) -> String {
         match &self.subject {
@@ -79,6 +97,11 @@ impl Gap {
 }
 
 impl Accepted {
+    /// Accepts nothing yet. Its refusals use this spelling.
+    pub fn new(spelling: Spelling) -> Self {
+        Self { names: BTreeSet::new(), spelling }
+    }
+
     /// Accepts further gaps. A kind without a subject accepts all gaps of that kind.
     pub fn extend<'a>(&mut self, names: impl IntoIterator<Item = &'a str>) {
         self.names.extend(names.into_iter().map(str::to_owned));
@@ -103,12 +126,22 @@ impl Accepted {
             let _ = writeln!(text, "{prefix}{}\n{}", reasons.join("; "), of_kind[0].kind.advice);
         }
         let names: Vec<_> = open.iter().map(|gap| gap.name()).collect();
-        let _ = write!(text, "If this is intended, add `.accept({names:?})`.");
+        let _ = write!(text, "If this is intended, add `{}`.", self.spelling.accepting(&names));
         Err(Refusal { verdict: open[0].kind.verdict, text })
     }
 
-    fn includes(&self, gap: &Gap) -> bool {
+    /// Returns whether this gap is accepted.
+    pub fn includes(&self, gap: &Gap) -> bool {
         self.names.contains(gap.kind.name) || self.names.contains(&gap.name())
+    }
+}
+
+impl Spelling {
+    fn accepting(self, names: &[String]) -> String {
+        match self {
+            Self::Method => format!(".accept({names:?})"),
+            Self::Flag => names.iter().map(|name| format!("--accept {}", quote(name))).collect::<Vec<_>>().join(" "),
+        }
     }
 }
 
@@ -122,59 +155,29 @@ impl Verdict {
     }
 }
 
-/// Declares the kinds, and the list of all of them.
-macro_rules! kinds {
+/// Declares the kinds of one tool, each with its name, verdict and advice, and their list `KINDS`.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! gap_kinds {
     ($($constant:ident = $name:literal, $verdict:ident, $advice:literal;)*) => {
         $(
             #[doc = concat!("The gap `", $name, "`.")]
-            pub const $constant: Kind = Kind::new($name, Verdict::$verdict, $advice);
+            pub const $constant: $crate::internal::gaps::Kind =
+                $crate::internal::gaps::Kind::new($name, $crate::internal::gaps::Verdict::$verdict, $advice);
         )*
 
-        /// All kinds, in the order of the manual.
-        pub const KINDS: &[Kind] = &[$($constant),*];
+        /// All kinds of this tool.
+        pub const KINDS: &[$crate::internal::gaps::Kind] = &[$($constant),*];
     };
-}
-
-kinds! {
-    PARTLY_TESTED = "partly-tested", Incomplete,
-        "A behaviour may leave the boundary and never reach the goal. Limit the model by its guards instead.";
-
-    UNTAKEN_ACTION = "untaken-action", Vacuous,
-        "Check the model's guard and the code. If the code cannot take such an action, `exclude` it.";
-    INEFFECTIVE_ACTION = "ineffective-action", Vacuous,
-        "Check the code, and compare the action's effect in `agree`.";
-    UNSEEN_INTERNAL = "unseen-internal", Vacuous,
-        "Shrink the code's sizes, and compare the action's effect. If the code lacks the action, `exclude` it.";
-    MISSED_GOAL = "missed-goal", Vacuous,
-        "Check whether the code gives up early, and compare the effects of its internal steps.";
-    INITIAL_STATE_ONLY = "initial-state-only", Vacuous,
-        "Check whether internal steps undo each request, as in a cache that evicts everything.";
-    FEW_TRANSITIONS = "few-transitions", Vacuous,
-        "Check whether the code gets stuck, and add the requests and faults that lead to the other transitions.";
-    THREAD_LOCAL_STATE = "thread-local-state", Incomplete,
-        "Reset the test's thread-locals in `create`. If they are the code's own, one instance affects the next.";
-    HELD_BACK_TASKS = "held-back-tasks", Incomplete,
-        "If the tasks may do their work earlier, select the action that waits with `internal_or_requested`.";
-
-    LAGGING_MEMBER = "lagging-member", Incomplete,
-        "Add `.catches_up_without_requests()` to see such a run.";
-    NO_FAILOVER = "no-failover", Incomplete,
-        "Check the election, and the longest timeout that the test states.";
-    PARTLY_JUDGED = "partly-judged", Incomplete,
-        "Compare more of the nodes' state, so that fewer states of the model explain a run.";
-    FEW_DECISIONS = "few-decisions", Vacuous,
-        "Check the longest timeout, and exclude faults that the protocol does not tolerate with `without`.";
-    INEFFECTIVE_FAULT = "ineffective-fault", Vacuous,
-        "Raise `steps`. If the fault cannot affect these nodes, exclude it with `without`.";
-    NO_PERMANENT_CRASH = "no-permanent-crash", Vacuous,
-        "Raise `steps`, and check `may_crash` and the excluded faults.";
-    MOSTLY_KNOWN_FAILURES = "mostly-known-failures", Vacuous,
-        "Mend that failure, or exclude the fault that causes it with `without`.";
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Accepted, FEW_TRANSITIONS, Gap, PARTLY_TESTED, UNTAKEN_ACTION, Verdict};
+    use super::{Accepted, Gap, Kind, Spelling, Verdict};
+
+    const FEW_TRANSITIONS: Kind = Kind::new("few-transitions", Verdict::Vacuous, "Add requests.");
+    const PARTLY_TESTED: Kind = Kind::new("partly-tested", Verdict::Incomplete, "Add guards.");
+    const UNTAKEN_ACTION: Kind = Kind::new("untaken-action", Verdict::Vacuous, "Check the guard.");
 
     fn gaps() -> [Gap; 4] {
         [
@@ -199,6 +202,13 @@ mod tests {
         assert_eq!((lines.len(), lines[0], lines[2]), (5, "`ends` is partly tested", "also: no `Put`; no `Get`"));
         let call = r#".accept(["partly-tested:ends", "untaken-action:Put", "untaken-action:Get(\"a\")"])"#;
         assert_eq!(lines[4], format!("If this is intended, add `{call}`."));
+    }
+
+    #[test]
+    fn a_command_prints_flags_that_a_shell_reads_as_the_names() {
+        let refusal = Accepted::new(Spelling::Flag).check(&gaps()[1..3]).unwrap_err();
+        let flags = r#"--accept few-transitions --accept 'untaken-action:Get("a")'"#;
+        assert!(refusal.text.ends_with(&format!("If this is intended, add `{flags}`.")), "{}", refusal.text);
     }
 
     #[test]

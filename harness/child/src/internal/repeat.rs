@@ -107,7 +107,7 @@ pub fn report_for(test: Option<String>) {
 }
 
 /// Returns a text as one word of a shell's command. shlex would exceed the limit on the crates of a user's test.
-fn quote(text: &str) -> String {
+pub(super) fn quote(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-./:,+@".contains(c);
     if !text.is_empty() && text.chars().all(is_plain) {
         return text.to_owned();

@@ -1,0 +1,25 @@
+//! The kinds of gaps of models and drivers.
+
+pub use proofmark_child::internal::gaps::{Accepted, Gap, Verdict};
+
+proofmark_child::gap_kinds! {
+    PARTLY_TESTED = "partly-tested", Incomplete,
+        "A behaviour may leave the boundary and never reach the goal. Limit the model by its guards instead.";
+
+    UNTAKEN_ACTION = "untaken-action", Vacuous,
+        "Check the model's guard and the code. If the code cannot take such an action, `exclude` it.";
+    INEFFECTIVE_ACTION = "ineffective-action", Vacuous,
+        "Check the code, and compare the action's effect in `agree`.";
+    UNSEEN_INTERNAL = "unseen-internal", Vacuous,
+        "Shrink the code's sizes, and compare the action's effect. If the code lacks the action, `exclude` it.";
+    MISSED_GOAL = "missed-goal", Vacuous,
+        "Check whether the code gives up early, and compare the effects of its internal steps.";
+    INITIAL_STATE_ONLY = "initial-state-only", Vacuous,
+        "Check whether internal steps undo each request, as in a cache that evicts everything.";
+    FEW_TRANSITIONS = "few-transitions", Vacuous,
+        "Check whether the code gets stuck, and add the requests and faults that lead to the other transitions.";
+    THREAD_LOCAL_STATE = "thread-local-state", Incomplete,
+        "Reset the test's thread-locals in `create`. If they are the code's own, one instance affects the next.";
+    HELD_BACK_TASKS = "held-back-tasks", Incomplete,
+        "If the tasks may do their work earlier, select the action that waits with `internal_or_requested`.";
+}
