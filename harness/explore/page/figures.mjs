@@ -10,14 +10,13 @@
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { createServer } from "node:http";
-import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
+import { mkdtempDisposable, readFile, readdir } from "node:fs/promises";
 import { cpus, loadavg, tmpdir, totalmem } from "node:os";
 import { extname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 
 const program = resolve(process.env.PROOFMARK ?? "../../../target/release/proofmark");
-const dist = process.env.DIST ?? fileURLToPath(new URL("dist/", import.meta.url));
+const dist = process.env.DIST ?? join(import.meta.dirname, "dist/");
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; font-src 'self'; " +
   "connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -402,9 +401,9 @@ async function points(browser) {
 
 /** The program's own server, about a model with many states. */
 async function clusters() {
-  const directory = await mkdtemp(join(tmpdir(), "figures-"));
+  await using directory = await mkdtempDisposable(join(tmpdir(), "figures-"));
   const child = spawn(program, ["explore", "single-decree-paxos", "--listen", "127.0.0.1:0"], {
-    cwd: directory,
+    cwd: directory.path,
     stdio: ["ignore", "pipe", "ignore"],
   });
   try {
@@ -440,7 +439,6 @@ async function clusters() {
   } finally {
     child.removeAllListeners("exit");
     child.kill("SIGINT");
-    await rm(directory, { recursive: true, force: true });
   }
 }
 

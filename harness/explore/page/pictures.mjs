@@ -7,14 +7,13 @@
 
 import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { crc32, deflateSync, inflateSync } from "node:zlib";
 
 const program = resolve(process.env.PROOFMARK ?? "../../../target/release/proofmark");
-const pictures = fileURLToPath(new URL("../../../docs/img/explorer/", import.meta.url));
+const pictures = join(import.meta.dirname, "../../../docs/img/explorer/");
 /** A page that shows more than fits is no picture for a guide, and a file that is larger slows its page. */
 const MOST_BYTES = 120_000;
 
@@ -288,8 +287,8 @@ function chunk(name, data) {
 }
 
 const wanted = process.argv.slice(2);
-const directory = await mkdtemp(join(tmpdir(), "pictures-"));
-const { child, address } = await start(directory);
+await using directory = await mkdtempDisposable(join(tmpdir(), "pictures-"));
+const { child, address } = await start(directory.path);
 const [origin, token] = address.split("/#token=");
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
@@ -326,5 +325,4 @@ try {
   await browser.close();
   child.removeAllListeners("exit");
   child.kill("SIGINT");
-  await rm(directory, { recursive: true, force: true });
 }

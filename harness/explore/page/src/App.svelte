@@ -72,8 +72,10 @@
       event.preventDefault();
       ui.panel = "actions";
       document.getElementById("filter")?.focus();
-    }}>to the actions</a
+    }}
   >
+    to the actions
+  </a>
   <div class="page" data-panel={ui.panel}>
     <TopBar />
     <main aria-busy={session.busy}>

@@ -30,13 +30,13 @@
 <main>
   {#each groups.filter(({ rows }) => rows.length > 0) as { title, rows }, index (title)}
     <h2>{title}</h2>
-    <ul class:large={index === 0}>
+    <ul class={{ large: index === 0 }}>
       {#each rows as row (row.name)}
         <li>
           <h3><a href={linkToModel(row)}>{row.name}</a></h3>
           <p class="soft" title={row.about}><Words text={summaryOf(row.about)} /></p>
           {#if row.story}
-            {@const { id, kind, title, about } = row.story}
+            {const { id, kind, title, about } = $derived(row.story)}
             <a class="story" href="#{new URLSearchParams({ model: row.name, story: id })}" title={about}>
               <Icon name="play" label="play" />{kind === "mutant" ? `Planted bug: ${title}` : title}
             </a>

@@ -1,3 +1,4 @@
+import type { Points } from "../src/api";
 import { expect, offered, open, standsAt, stateTree, tab, take, test } from "./page";
 
 test("a state is a tree that opens and closes, with sets as sets", async ({ page }) => {
@@ -169,6 +170,25 @@ test("points fall back to clusters where nothing but software draws", async ({ p
   await open(page, "model=voting&bound=ci");
   await tab(page, "graph");
   await page.getByRole("button", { name: "points" }).click();
-  await expect(page.getByText(/(has no WebGL|No graphics hardware \(.+\)): the states/)).toBeVisible();
+  await expect(page.getByText(/(has no WebGL 2|No graphics hardware \(.+\)): the states/)).toBeVisible();
   await expect(page.getByText(/clusters of all 599 states/)).toBeVisible();
+});
+
+test("software draws the points on request, and a click on one goes to its state", async ({ page }) => {
+  await open(page, "model=voting&bound=ci");
+  await take(page, /./);
+  await standsAt(page, "1/1");
+  // A single point is drawn in the middle.
+  await page.route(/\/points\b/, async (route) => {
+    const all = (await (await route.fetch()).json()) as Points;
+    await route.fulfill({ json: { ...all, ids: [all.ids[0]], x: [0], y: [0], edges: [] } });
+  });
+  await tab(page, "graph");
+  await page.getByRole("button", { name: "points" }).click();
+  await expect(page.getByText(/the states are shown as clusters/)).toBeVisible();
+  test.skip(await page.getByText("has no WebGL 2").isVisible(), "not tested: this browser has no WebGL 2");
+  await page.getByRole("button", { name: /show points/ }).click();
+  await expect(page.getByText(/drawn in \d+ ms/)).toBeVisible();
+  await page.getByRole("img", { name: /every state as a point/ }).click();
+  await standsAt(page, /^0\//);
 });

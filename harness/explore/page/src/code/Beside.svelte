@@ -147,8 +147,7 @@
 
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div
-  class="beside"
-  class:dragged
+  class={["beside", { dragged }]}
   bind:this={body}
   ondragover={(event) => {
     event.preventDefault();
@@ -158,7 +157,7 @@
   ondrop={drop}
 >
   {#if server !== undefined}<Ask {server} {systems} {busy} onask={show} oncancel={cancel} />{/if}
-  {#if failed !== null}<p class="note bad" class:excerpt={failed.includes("\n")} role="alert">{failed}</p>{/if}
+  {#if failed !== null}<p class={["note bad", { excerpt: failed.includes("\n") }]} role="alert">{failed}</p>{/if}
   {#if run === null}
     <p class="note soft" role="status">
       {busy
@@ -166,33 +165,37 @@
         : "Trace validation: run the simulator, or drop a recorded trace here. Interleavings: choose a case of concurrent code. Each event of the code is shown beside the action of the model that explains it."}
     </p>
   {:else}
-    {@const { model, instances, title, command, history } = run}
+    {const { model, instances, title, command, history } = $derived(run)}
     <div class="head">
       <strong class="cut">{title}</strong>
       <span class="tag {run.verdict}" role="status">{busy ? "running" : verdict}</span>
       {#if history !== null && answers?.kind === "case"}
-        {@const { number, met } = history}
-        {@const before = number === null ? met : number - 1}
+        {const { number, met } = $derived(history)}
+        {const before = $derived(number === null ? met : number - 1)}
         <span class="histories">
           <button
             class="button quiet sign"
             type="button"
             title="previous history"
             aria-disabled={busy || before < 1}
-            onclick={() => turnTo(before)}><Icon name="back" label="previous history" /></button
+            onclick={() => turnTo(before)}
           >
-          <span class="soft"
-            >{number === null
+            <Icon name="back" label="previous history" />
+          </button>
+          <span class="soft">
+            {number === null
               ? `after ${met.toLocaleString("en")} ${met === 1 ? "history" : "histories"}`
-              : `history ${number.toLocaleString("en")}${met > number ? ` of ${met.toLocaleString("en")} explored` : ""}`}</span
-          >
+              : `history ${number.toLocaleString("en")}${met > number ? ` of ${met.toLocaleString("en")} explored` : ""}`}
+          </span>
           <button
             class="button quiet sign"
             type="button"
             title="next history"
             aria-disabled={busy || number === null}
-            onclick={() => number !== null && turnTo(number + 1)}><Icon name="forward" label="next history" /></button
+            onclick={() => number !== null && turnTo(number + 1)}
           >
+            <Icon name="forward" label="next history" />
+          </button>
         </span>
       {/if}
       {#if instances.length > 1}
@@ -209,14 +212,14 @@
         </label>
       {/if}
       {#if divergence > 0}
-        <button class="button" type="button" disabled={at === divergence} onclick={() => (at = divergence)}
-          >to the divergence</button
-        >
+        <button class="button" type="button" disabled={at === divergence} onclick={() => (at = divergence)}>
+          to the divergence
+        </button>
       {/if}
       {#if command !== null}
-        <button class="button quiet" type="button" title={command} onclick={() => copyCommand(command)}
-          >{copied ?? "copy the command"}</button
-        >
+        <button class="button quiet" type="button" title={command} onclick={() => copyCommand(command)}>
+          {copied ?? "copy the command"}
+        </button>
       {/if}
       {#if hasFile}
         <button class="button quiet" type="button" onclick={saveFailure}>save the file for replay</button>
@@ -228,7 +231,7 @@
         {at}/{shown.length}{shown.length < run.events.length ? `, of ${run.events.length} events` : ""}
       </span>
     </div>
-    {#if run.why !== null && run.diverges_at === null}<p class="why" class:bad={!isOpen}>
+    {#if run.why !== null && run.diverges_at === null}<p class={["why", { bad: !isOpen }]}>
         {run.why}
       </p>{/if}
     <div class="columns">

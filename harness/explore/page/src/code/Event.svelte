@@ -32,9 +32,9 @@
   <h3>{event.event}</h3>
   {#if index === run.diverges_at && run.why !== null && !told}<p class="why">{run.why}</p>{/if}
   {#each concerned.slice(0, room) as one (one.instance)}
-    {@const rows = fields(run, index, one)}
-    {@const name = run.instances[one.instance]?.name ?? `instance ${one.instance}`}
-    {@const [nearest] = one.allowed}
+    {const rows = $derived(fields(run, index, one))}
+    {const name = $derived(run.instances[one.instance]?.name ?? `instance ${one.instance}`)}
+    {const [nearest] = $derived(one.allowed)}
     <section aria-label={name}>
       {#if run.instances.length > 1}<h4>{name}</h4>{/if}
       <p class="explained">
@@ -56,7 +56,7 @@
           </thead>
           <tbody>
             {#each rows as { name, code, codeBefore, model, differs }, n (n)}
-              <tr class:differs class:first={differs && n === 0}>
+              <tr class={{ differs, first: differs && n === 0 }}>
                 <th scope="row">
                   {name}
                   {#if differs}<span class="flag">{n === 0 ? "first difference" : "differs"}</span>{/if}
@@ -66,9 +66,9 @@
                   {:else}<Inline now={code} before={codeBefore ?? code} {most} />{/if}
                 </td>
                 <td>
-                  {#if model === undefined}<span class="soft"
-                      >{one.model === null && !nearest ? "unknown" : "agrees"}</span
-                    >
+                  {#if model === undefined}<span class="soft">
+                      {one.model === null && !nearest ? "unknown" : "agrees"}
+                    </span>
                   {:else if model === null}<span class="soft">absent</span>
                   {:else}<Inline now={model} {most} />{/if}
                 </td>
@@ -78,9 +78,9 @@
         </table>
       {/if}
       {#if nearest !== undefined}
-        <svelte:element this={level} class="sub"
-          >states that the model allows ({one.allowed.length}), nearest first</svelte:element
-        >
+        <svelte:element this={level} class="sub">
+          states that the model allows ({one.allowed.length}), nearest first
+        </svelte:element>
         {#each one.allowed.slice(0, ALLOWED) as { actions, value, differs }, n (n)}
           <details open={n === 0}>
             <summary>
@@ -126,9 +126,9 @@
     </p>
   {/each}
   {#if concerned.length > room}
-    <button class="button quiet" type="button" onclick={() => (room += CHUNK)}
-      >{concerned.length - room} more instances</button
-    >
+    <button class="button quiet" type="button" onclick={() => (room += CHUNK)}>
+      {concerned.length - room} more instances
+    </button>
   {/if}
   <label class="small soft"><input type="checkbox" bind:checked={whole} /> long values in full</label>
 {:else}

@@ -41,11 +41,11 @@
     <text class="count" {x} {y} text-anchor={anchor}>{text}</text>
   {/each}
   {#each dots as { at: row, line, y, fault, violated } (row)}
-    <g class:later={row > at}>
+    <g class={{ later: row > at }}>
       {#if line === null && row > 0}
         <path class="rule {fault ?? ''}" d="M{g.first - g.spacing / 2 + 4} {y}H{right - 4}" />
       {:else}
-        {@const x = line === null ? 0 : lineX(g, line)}
+        {const x = $derived(line === null ? 0 : lineX(g, line))}
         {#if row === 0}
           {#each lines as _, index (index)}<path class="start" d="M{lineX(g, index) - 4} {y}h8" />{/each}
         {:else if fault === "crash"}

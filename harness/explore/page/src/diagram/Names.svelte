@@ -15,15 +15,15 @@
 
 <div class="names" style:min-width="{g.width}px">
   {#each processes as name, process (process)}
-    {@const place = lineX(g, process) - g.spacing / 2}
+    {const place = $derived(lineX(g, process) - g.spacing / 2)}
     {#if onfault === undefined}
-      <span class:active={process === active} title={name} style:left="{place}px" style:width="{g.spacing}px">
+      <span class={{ active: process === active }} title={name} style:left="{place}px" style:width="{g.spacing}px">
         {nameInLines(name, g.spacing)}
       </span>
     {:else}
       <button
         type="button"
-        class:active={process === active}
+        class={{ active: process === active }}
         title="faults of {name}"
         style:left="{place}px"
         style:width="{g.spacing}px"

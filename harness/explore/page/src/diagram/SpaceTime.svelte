@@ -202,8 +202,7 @@
       <Names {processes} {g} active={plan.rows[at]?.line ?? null} {onfault} />
     {/if}
     <div
-      class="rows"
-      class:narrow={g.narrow}
+      class={["rows", { narrow: g.narrow }]}
       role="listbox"
       aria-label="steps"
       tabindex="0"
@@ -220,13 +219,10 @@
       {/each}
       <Drawing {plan} {g} {first} {last} {at} {loop} {hovered} />
       {#each rows as row (row % places)}
-        {@const step = steps[row - 1]}
+        {const step = $derived(steps[row - 1])}
         <div
           id="{id}-{row}"
-          class="step"
-          class:later={row > at}
-          class:thin={plan.rows[row]?.line === null}
-          class:violated={plan.rows[row]?.violated}
+          class={["step", { later: row > at, thin: plan.rows[row]?.line === null, violated: plan.rows[row]?.violated }]}
           role="option"
           aria-selected={row === at}
           aria-setsize={steps.length + 1}
@@ -240,7 +236,7 @@
         >
           <span class="number">{row}</span>
           <span class="words">{step?.action ?? "initial state"}</span>
-          {#each tagsOf(row) as { text, bad }, index (index)}<span class="tag" class:bad>{text}</span>{/each}
+          {#each tagsOf(row) as { text, bad }, index (index)}<span class={["tag", { bad }]}>{text}</span>{/each}
           <span class={row === at && hasUnlabelled(step) ? "messages" : "unseen"}>{rowWords(processes, step)}</span>
         </div>
       {/each}

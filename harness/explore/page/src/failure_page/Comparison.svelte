@@ -39,7 +39,7 @@
 </script>
 
 {#snippet line(label: string, text: string, other: string, look: string)}
-  {@const { start, middle, end } = split(text, other)}
+  {const { start, middle, end } = $derived(split(text, other))}
   <dt class="soft">{label}</dt>
   <dd class="mono">{start}<mark class={look}>{middle}</mark>{end}</dd>
 {/snippet}

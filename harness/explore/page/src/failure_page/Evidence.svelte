@@ -38,7 +38,7 @@
   <section aria-label={title}>
     <h2><Words text={title} /></h2>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre class:short={isShort} tabindex="0">{text}</pre>
+    <pre class={{ short: isShort }} tabindex="0">{text}</pre>
   </section>
 {/snippet}
 
@@ -47,7 +47,7 @@
   {#if run.explanation !== ""}
     <section aria-label="Explanation">
       <h2>Why the test fails</h2>
-      <p class="lines" class:mono={run.explanation.includes("\n ")}><Words text={run.explanation} /></p>
+      <p class={["lines", { mono: run.explanation.includes("\n ") }]}><Words text={run.explanation} /></p>
     </section>
   {/if}
   {#if compared.length > 0}

@@ -44,7 +44,7 @@
     </button>
     {#if savedUrl !== null}<a class="button" href={savedUrl} download={run.saved.name}>Download the failure</a>{/if}
   </header>
-  <main class:wide={run.steps.some(({ scene }) => scene.received.length > 0)}>
+  <main class={{ wide: run.steps.some(({ scene }) => scene.received.length > 0) }}>
     <Steps {run} {at} onselect={(step) => (at = step)} />
     <Evidence {run} {at} onselect={(step) => (at = step)} />
   </main>

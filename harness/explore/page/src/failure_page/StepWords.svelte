@@ -39,11 +39,7 @@
   }
 </script>
 
-<div
-  class="words"
-  class:columns={run.lanes.length === 0 && step.patch !== null}
-  class:minor={step.action.startsWith("  ")}
->
+<div class={["words", { columns: run.lanes.length === 0 && step.patch !== null, minor: step.action.startsWith("  ") }]}>
   <span>
     <span class="action">{cut(actionWords(step, run.lanes, density), MAX_ACTION) || "initially"}</span>
     {#if step.mark !== null}<span class="tag mark">{step.mark}</span>{/if}
@@ -59,11 +55,11 @@
         most={Math.max(200, density.characters)}
       />{/if}
     {#each changes.slice(0, density.changes) as { path, now, before } (path)}
-      {@const edit = editOf(now, before)}
+      {const edit = $derived(editOf(now, before))}
       <span class="effect">
         <span class="mono soft">{shortPath(path)}</span>
         {#if edit === null}
-          {@const brief = now === undefined || !fits(now, SHORT)}
+          {const brief = $derived(now === undefined || !fits(now, SHORT))}
           <Inline {now} before={withOpaqueParts(now, before) ?? null} most={density.characters} {brief} />
         {:else}
           {edit.words} <Inline now={edit.gained} before={edit.lost ?? null} most={density.characters} />

@@ -108,8 +108,7 @@
   <!-- The window handles the keys. -->
   <!-- svelte-ignore a11y_click_events_have_key_events -->
   <div
-    class="rows"
-    class:tight={density.isTight}
+    class={["rows", { tight: density.isTight }]}
     role="listbox"
     aria-label="steps"
     tabindex="0"
@@ -121,8 +120,7 @@
     {#each rows as row (row)}
       <div
         id="step-{row}"
-        class="step"
-        class:failing={row === run.failing}
+        class={["step", { failing: row === run.failing }]}
         role="option"
         aria-selected={row === at}
         data-row={row}

@@ -158,7 +158,7 @@
     aria-activedescendant={focused === null ? undefined : `${id}-${focused}`}
     width={view.width}
     height={view.height}
-    class:held={pointers.size > 0}
+    class={{ held: pointers.size > 0 }}
     onkeydown={key}
     onclick={click}
     onpointerdown={down}

@@ -166,7 +166,7 @@
     onselect={({ of }) => onselect(of.sample)}
   >
     {#snippet node({ of, radius })}
-      <circle class="cluster" class:initial={of.initial} r={radius} />
+      <circle class={["cluster", { initial: of.initial }]} r={radius} />
       {#if of.violating > 0}<path class="violates" d="M0 {-radius - 6}l6 6l-6 6l-6 -6Z" />{/if}
       {#if of.deadlocks > 0}<rect
           class="deadlock"

@@ -49,7 +49,7 @@
       {#if fallen}
         <p class="fallen" role="status">
           {#if drawnBy?.name === null || drawnBy === null}
-            This browser has no WebGL: the states are shown as clusters.
+            This browser has no WebGL 2: the states are shown as clusters.
           {:else}
             No graphics hardware ({drawnBy.name}): the states are shown as clusters.
             <button class="button" type="button" onclick={() => (insists = true)}>show points, up to 2,000</button>

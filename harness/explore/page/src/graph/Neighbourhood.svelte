@@ -200,9 +200,9 @@
       {#each [20, 40, 80, 120, MOST] as n (n)}<option value={n}>{n}</option>{/each}
     </select>
   </label>
-  <button class="button" type="button" disabled={asking.busy || shown?.around === at} onclick={() => load(at)}
-    >centre on this state</button
-  >
+  <button class="button" type="button" disabled={asking.busy || shown?.around === at} onclick={() => load(at)}>
+    centre on this state
+  </button>
   <span class="soft grow" role="status">
     {#if asking.failed !== null}<span class="bad">{asking.failed}</span>
     {:else if asking.busy}loading
@@ -223,10 +223,7 @@
   >
     {#snippet node({ of, label, height }, here)}
       <rect
-        class="node"
-        class:here
-        class:trail={onTrail.has(of.id)}
-        class:deadlock={of.deadlock}
+        class={["node", { here, trail: onTrail.has(of.id), deadlock: of.deadlock }]}
         x={-WIDTH / 2}
         y={-height / 2}
         width={WIDTH}
@@ -234,7 +231,7 @@
         rx={of.deadlock ? 0 : 4}
       />
       {#each label as line, index (index)}
-        <text class="label" class:here x={-WIDTH / 2 + 8} y={-height / 2 + 2 + (index + 1) * LINE}>{line}</text>
+        <text class={["label", { here }]} x={-WIDTH / 2 + 8} y={-height / 2 + 2 + (index + 1) * LINE}>{line}</text>
       {/each}
       {#if of.initial}<path class="initial" d="M{-WIDTH / 2 - 9} -5L{-WIDTH / 2 - 2} 0L{-WIDTH / 2 - 9} 5Z" />{/if}
       {#if of.violates.length > 0}<path class="violates" d="M{WIDTH / 2 - 10} -5l5 5l-5 5l-5 -5Z" />{/if}

@@ -62,7 +62,6 @@
       trail: of("--accent"),
       violating: of("--bad"),
       deadlock: of("--open"),
-      text: of("--ink"),
     };
     probe.remove();
     return colours;

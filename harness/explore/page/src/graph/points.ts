@@ -2,6 +2,7 @@
 
 import { MultiDirectedGraph } from "graphology";
 import Sigma from "sigma";
+import { DEFAULT_STYLES } from "sigma/types";
 import type { Points, StateId } from "../api";
 
 export interface Colours {
@@ -11,7 +12,6 @@ export interface Colours {
   trail: string;
   violating: string;
   deadlock: string;
-  text: string;
 }
 
 export interface Drawn {
@@ -59,37 +59,45 @@ export function drawPoints(
   own(points.violating, colours.violating);
   for (let index = 0; index + 1 < points.edges.length; index += 2) {
     const [from, to] = [points.ids[points.edges[index] ?? -1], points.ids[points.edges[index + 1] ?? -1]];
-    if (from !== undefined && to !== undefined) built.addEdge(from, to);
+    if (from !== undefined && to !== undefined && from !== to) built.addEdge(from, to);
   }
 
-  let here = "";
-  let trail = new Set<StateId>();
-  const sigma = new Sigma<Attributes>(built, container, {
-    allowInvalidContainer: true,
-    defaultEdgeColor: colours.edge,
-    hideEdgesOnMove: true,
-    labelColor: { color: colours.text },
-    minEdgeThickness: 0.4,
-    renderLabels: false,
-    stagePadding: 24,
-    zIndex: true,
-    nodeReducer: (id, data) => {
-      if (id === here) return { ...data, color: colours.here, size: Math.max(6, size * 2), zIndex: 3 };
-      if (trail.has(id)) return { ...data, color: colours.trail, size: Math.max(4, size * 1.5), zIndex: 2 };
-      return data;
+  const sigma = new Sigma(built, container, {
+    customNodeState: { isHere: false, isOnTrail: false },
+    settings: {
+      allowInvalidContainer: true,
+      hideEdgesOnMove: true,
+      itemSizesReference: "screen",
+      minEdgeThickness: 0.4,
+      renderLabels: false,
+      stagePadding: 24,
     },
-    edgeReducer: (_, data) => ({ ...data, size: 0.6 }),
+    styles: {
+      nodes: [
+        DEFAULT_STYLES.nodes,
+        {
+          zIndex: { attribute: "zIndex" },
+          backdropPadding: 2,
+          backdropShadowColor: "#00000040",
+          backdropShadowBlur: 8,
+        },
+        { whenState: "isOnTrail", then: { color: colours.trail, size: Math.max(4, size * 1.5), zIndex: 2 } },
+        { whenState: "isHere", then: { color: colours.here, size: Math.max(6, size * 2), zIndex: 3 } },
+      ],
+      // The lines are faint, so that thousands of them do not hide the points.
+      edges: { color: colours.edge, opacity: 0.25, size: 0.6 },
+    },
   });
   sigma.on("clickNode", ({ node }) => onselect(node));
   const milliseconds = performance.now() - started;
 
+  let marked: StateId[] = [];
   return {
     milliseconds,
-    mark(at, states) {
-      const changed = new Set([here, ...trail, at, ...states]);
-      here = at;
-      trail = new Set(states);
-      sigma.refresh({ partialGraph: { nodes: [...changed].filter((id) => built.hasNode(id)) }, skipIndexation: true });
+    mark(at, trail) {
+      sigma.setNodesState(marked, { isHere: false, isOnTrail: false });
+      marked = [at, ...trail].filter((id) => built.hasNode(id));
+      for (const id of marked) sigma.setNodeState(id, { isHere: id === at, isOnTrail: true });
     },
     kill: () => sigma.kill(),
   };

@@ -1,7 +1,7 @@
 /** Which hardware draws WebGL here. */
 
 export interface Renderer {
-  /** Null where there is no WebGL at all. */
+  /** Null where there is no WebGL 2, which sigma needs. */
   name: string | null;
   /** Whether it is hardware; a renderer of software takes the main thread's time. */
   hardware: boolean;
@@ -9,7 +9,7 @@ export interface Renderer {
 
 export function renderer(): Renderer {
   const canvas = document.createElement("canvas");
-  const gl = canvas.getContext("webgl2") ?? canvas.getContext("webgl");
+  const gl = canvas.getContext("webgl2");
   if (gl === null) return { name: null, hardware: false };
   const told = gl.getExtension("WEBGL_debug_renderer_info");
   const name = String(gl.getParameter(told === null ? gl.RENDERER : told.UNMASKED_RENDERER_WEBGL));

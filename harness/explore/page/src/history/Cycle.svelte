@@ -15,9 +15,9 @@
 
 <ol aria-label="Cycle">
   {#each cycle as { from, to, kind, reason, steps }, index}
-    {@const previous = cycle.at(index - 1)}
-    {@const source = steps.find(({ leaves }) => leaves)}
-    {@const target = cycle[(index + 1) % cycle.length]?.steps.find(({ enters }) => enters)}
+    {const previous = $derived(cycle.at(index - 1))}
+    {const source = $derived(steps.find(({ leaves }) => leaves))}
+    {const target = $derived(cycle[(index + 1) % cycle.length]?.steps.find(({ enters }) => enters))}
     <li>
       <button class="node" onclick={() => select([from])}>
         <b>{nameOf(from)}</b>

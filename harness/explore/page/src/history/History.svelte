@@ -64,8 +64,9 @@
   {#if history.violations.length > 1}
     <div class="row wrap" role="group" aria-label="Violations">
       {#each history.violations as { name }, at}
-        <button class="button" aria-pressed={at === index} onclick={() => ([index, selected] = [at, []])}>{name}</button
-        >
+        <button class="button" aria-pressed={at === index} onclick={() => ([index, selected] = [at, []])}>
+          {name}
+        </button>
       {/each}
     </div>
   {/if}

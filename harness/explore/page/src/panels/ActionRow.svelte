@@ -22,14 +22,14 @@
 <li>
   <button class="take" disabled={!open} onclick={() => session.next(() => session.take(step))}>
     <span class="number" aria-hidden="true">{number ?? ""}</span>
-    <span
-      ><span class="words">
+    <span>
+      <span class="words">
         {#if step.scene.fault}<span class="fault"><Icon name={step.scene.fault} label={step.scene.fault} /></span>{/if}
         {step.action}
         {#if taken}<span class="seen" title="taken before"><Icon name="dot" label="taken before" /></span>{/if}
       </span>
-      {#if kind && step.kind}<span class="tag">{step.kind}</span>{/if}</span
-    >
+      {#if kind && step.kind}<span class="tag">{step.kind}</span>{/if}
+    </span>
     <span class="preview">
       {#if step.note}<span class="soft mark">{step.note}</span>{/if}
       {#each step.violates as { claim, why } (claim)}

@@ -81,8 +81,10 @@
         class="button small"
         aria-pressed={ui.disabled}
         onclick={() => (ui.disabled = !ui.disabled)}
-        title="list the disabled actions too, each with the guard that is false (d)">show disabled</button
+        title="list the disabled actions too, each with the guard that is false (d)"
       >
+        show disabled
+      </button>
       <button class="button small" aria-pressed={ui.faults} onclick={() => (ui.faults = !ui.faults)}>
         <Icon name="crash" /> faults only <span class="soft">{offer.faults}</span>
       </button>
@@ -92,8 +94,8 @@
   <div class="list" bind:this={list} onscroll={() => (scrolled = list.scrollTop > 0)}>
     <Withheld />
     {#if starts.length > 1 && session.tree[session.cursor]?.parent === null}
-      <label class="note row"
-        >initial state
+      <label class="note row">
+        initial state
         <select class="field" value={session.here?.id} onchange={(event) => session.begin(event.currentTarget.value)}>
           {#each starts as id, i (id)}<option value={id}>{i + 1} of {starts.length}: {id.slice(0, 8)}</option>{/each}
         </select>

@@ -39,10 +39,10 @@
   {#if session.notice}
     <div class="banner {session.notice.kind}">
       <Icon name={session.notice.kind === "good" ? "check" : "warning"} />
-      <p class="grow" class:excerpt={session.notice.text.includes("\n")}><Words text={session.notice.text} /></p>
-      <button class="button quiet sign" aria-label="dismiss" onclick={() => (session.notice = null)}
-        ><Icon name="close" /></button
-      >
+      <p class={["grow", { excerpt: session.notice.text.includes("\n") }]}><Words text={session.notice.text} /></p>
+      <button class="button quiet sign" aria-label="dismiss" onclick={() => (session.notice = null)}>
+        <Icon name="close" />
+      </button>
     </div>
   {/if}
 </div>
@@ -54,7 +54,7 @@
     <div class="grow">
       {#if shown.story}
         <h3>{shown.story.title}</h3>
-        <p class="caption" class:changing={shown.story.kind === "script" && !decided} aria-live="polite">
+        <p class={["caption", { changing: shown.story.kind === "script" && !decided }]} aria-live="polite">
           {#if session.caption && shown.story.kind === "mutant"}Lesson:{/if}
           <Words text={session.caption?.text ?? "You have left the story. Its steps are in the tab “branches”."} />
         </p>
@@ -84,17 +84,19 @@
       {#if detailed && shown.explanation}<p class="small"><Words text={shown.explanation} /></p>{/if}
       {#if detailed && clauses.length > 0}
         <p class="small clauses">
-          {#each clauses as clause, i (i)}<span class="clause"
-              ><Truth holds={clause.holds} words={clause.holds ? "true here:" : "false here:"} />{clause.name}</span
-            >{/each}
+          {#each clauses as clause, i (i)}<span class="clause">
+              <Truth holds={clause.holds} words={clause.holds ? "true here:" : "false here:"} />{clause.name}
+            </span>{/each}
         </p>
       {/if}
     </div>
     <button
       class="button quiet sign"
       aria-label="close the {shown.story ? 'story' : shown.property === '' ? 'script' : 'counterexample'}"
-      onclick={() => (session.counterexample = null)}><Icon name="close" /></button
+      onclick={() => (session.counterexample = null)}
     >
+      <Icon name="close" />
+    </button>
   </div>
 {/if}
 

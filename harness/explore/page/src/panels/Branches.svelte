@@ -28,9 +28,9 @@
 
 <div class="branches">
   <form class="row wrap" onsubmit={save}>
-    <span class="soft small grow"
-      >{whole(session.tree.length)} states visited, {count(leaves, "branch", "branches")}; the link contains them</span
-    >
+    <span class="soft small grow">
+      {whole(session.tree.length)} states visited, {count(leaves, "branch", "branches")}; the link contains them
+    </span>
     <input
       id="bookmark"
       class="field"
@@ -40,17 +40,17 @@
       aria-label="a name for this state"
     />
     <button class="button"><Icon name="bookmark" />{here ? "rename" : "bookmark"}</button>
-    {#if here}<button class="button" type="button" onclick={() => session.setBookmark(session.cursor, null)}
-        >remove</button
-      >{/if}
+    {#if here}<button class="button" type="button" onclick={() => session.setBookmark(session.cursor, null)}>
+        remove
+      </button>{/if}
   </form>
   {#if session.bookmarks.length > 0}
     <ul class="row wrap marks" aria-label="bookmarks">
       {#each session.bookmarks as { name, node } (node)}
         <li>
-          <button class="button small" aria-pressed={node === session.cursor} onclick={() => session.go(node)}
-            ><Icon name="bookmark" />{name}</button
-          >
+          <button class="button small" aria-pressed={node === session.cursor} onclick={() => session.go(node)}>
+            <Icon name="bookmark" />{name}
+          </button>
         </li>
       {/each}
     </ul>
@@ -66,10 +66,10 @@
     {#snippet row({ node, step, level }: BranchRow)}
       <span class="indent" style:width={`${Math.min(level - 1, 12)}rem`}></span>
       <span class="index soft">{step}</span>
-      {#if node.parent !== null && (session.tree[node.parent]?.children.length ?? 0) > 1}<span class="soft"
-          ><Icon name="branch" /></span
-        >{/if}
-      <span class="cut" class:off={!onTrail.has(node.key)}>{node.step?.action ?? "initial state"}</span>
+      {#if node.parent !== null && (session.tree[node.parent]?.children.length ?? 0) > 1}<span class="soft">
+          <Icon name="branch" />
+        </span>{/if}
+      <span class={["cut", { off: !onTrail.has(node.key) }]}>{node.step?.action ?? "initial state"}</span>
       {#if node.step?.violates.length}<span class="bad small row"><Icon name="warning" />violates</span>{/if}
       {#if session.pin === node.key}<Icon name="pin" label="pinned" />{/if}
       {#if markOf(node.key)}<span class="tag">{markOf(node.key)}</span>{/if}

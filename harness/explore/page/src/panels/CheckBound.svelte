@@ -36,7 +36,7 @@
       bound instead. Back in the browser returns to your steps.
     </p>
     <!-- svelte-ignore a11y_autofocus -->
-    <button class="button" class:main={stepping} autofocus={stepping}><Icon name="play" />check the bound</button>
+    <button class={["button", { main: stepping }]} autofocus={stepping}><Icon name="play" />check the bound</button>
     <select class="field" aria-label="bound" bind:value={bound}>
       {#each bounds as { name, distinct } (name)}
         <option value={name}>{name}{distinct === null ? "" : `: ${count(distinct, "state")}`}</option>

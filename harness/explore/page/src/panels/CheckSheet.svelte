@@ -43,18 +43,19 @@
       <button class="button" type="button" onclick={() => check.steer("pause")}><Icon name="pause" />pause</button>
       <button class="button" type="button" onclick={() => check.steer("stop")}><Icon name="stop" />stop</button>
     {:else if goes === "paused"}
-      <button class="button main" type="button" onclick={() => check.steer("resume")}><Icon name="play" />resume</button
-      >
+      <button class="button main" type="button" onclick={() => check.steer("resume")}>
+        <Icon name="play" />resume
+      </button>
       <button class="button" type="button" onclick={() => check.steer("stop")}><Icon name="stop" />stop</button>
     {:else if goes !== "gone"}
       <!-- Enter starts the check. Once it is done, Enter closes the dialog and the verdict stays. -->
       <!-- svelte-ignore a11y_autofocus -->
-      <button class="button" class:main={!stepping} autofocus={goes !== "done"}
-        ><Icon name="play" />{goes !== "none" ? "check again" : stepping ? "check these constants" : "check"}</button
-      >
-      <label class="row soft"
-        >time limit <input class="field" type="number" min="1" bind:value={seconds} placeholder="none" /> seconds</label
-      >
+      <button class={["button", { main: !stepping }]} autofocus={goes !== "done"}>
+        <Icon name="play" />{goes !== "none" ? "check again" : stepping ? "check these constants" : "check"}
+      </button>
+      <label class="row soft">
+        time limit <input class="field" type="number" min="1" bind:value={seconds} placeholder="none" /> seconds
+      </label>
     {/if}
     <p class="grow">
       {model?.model} at {model?.bound}{changed && ` with ${changed}`}{model?.mutant ? `, mutant ${model.mutant}` : ""}
@@ -65,9 +66,9 @@
     {#if goes === "gone"}
       <span class="bad">the server does not answer; retrying. If it was stopped, the check was too.</span>
     {:else if status?.words}
-      <strong class={status.verdict === "ok" ? "good" : status.verdict === "violated" ? "bad" : "open"}
-        ><Words text={status.words} /></strong
-      >
+      <strong class={status.verdict === "ok" ? "good" : status.verdict === "violated" ? "bad" : "open"}>
+        <Words text={status.words} />
+      </strong>
     {:else if goes === "running" || goes === "paused"}
       no verdict yet: {goes}{progress ? `, ${progress.phase}` : ""}
     {:else if status?.error}
@@ -80,7 +81,7 @@
 
   {#if progress}
     {#if goes === "gone"}<p class="soft">last status:</p>{/if}
-    <dl class:soft={goes === "gone"}>
+    <dl class={{ soft: goes === "gone" }}>
       <div>
         <dt>distinct states</dt>
         <dd>{whole(progress.distinct)}</dd>
@@ -119,7 +120,7 @@
         <span class="grow">{property.name} <span class="tag">{property.kind}</span></span>
         <Verdict verdict={property.verdict} expected={property.expected} />
         {#if property.counterexample}
-          {@const id = property.counterexample}
+          {const id = $derived(property.counterexample)}
           <button class="button small" onclick={() => openIt(id)}>open the counterexample</button>
         {/if}
       </li>
@@ -134,7 +135,7 @@
       </thead>
       <tbody>
         {#each status.actions as { name, generated, distinct } (name)}
-          <tr class:never={generated === 0 && decided}>
+          <tr class={{ never: generated === 0 && decided }}>
             <th scope="row">{name}</th>
             <td>{generated > 0 ? whole(generated) : decided ? "never" : "–"}</td>
             <td>{distinct === null ? "" : distinct > 0 || decided ? whole(distinct) : "–"}</td>

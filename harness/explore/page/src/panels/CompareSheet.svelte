@@ -81,7 +81,7 @@
   </form>
   {#if problem}<p class="bad" role="alert">{problem}</p>{/if}
   {#if answer}
-    {@const { path, other, only_here, only_there, differ, looked_at, exhaustive } = answer}
+    {const { path, other, only_here, only_there, differ, looked_at, exhaustive } = $derived(answer)}
     {#if other.lesson}<p class="soft lesson">{other.lesson}</p>{/if}
     {#if path}
       <p role="status">

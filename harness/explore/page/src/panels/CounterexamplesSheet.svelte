@@ -62,8 +62,7 @@
     <button class="button">open</button>
   </form>
   <label
-    class="drop"
-    class:over
+    class={["drop", { over }]}
     ondragover={(event) => {
       event.preventDefault();
       over = true;
@@ -79,7 +78,7 @@
     <span>drop a counterexample or a script here, or choose a file</span>
     <input type="file" class="unseen" onchange={(event) => read(event.currentTarget.files)} />
   </label>
-  {#if problem}<p class="bad" class:excerpt={problem.includes("\n")} role="alert">{problem}</p>{/if}
+  {#if problem}<p class={["bad", { excerpt: problem.includes("\n") }]} role="alert">{problem}</p>{/if}
   {#if unchecked}
     <section class="unchecked" aria-label="the file's steps">
       {#await import("../code/Beside.svelte") then { default: Beside }}
@@ -94,9 +93,9 @@
       <li>
         <button class="open-it" onclick={() => open(row.id)}>
           <span class="grow"><strong>{row.property}</strong> <span class="tag">{row.kind}</span></span>
-          <span class="soft"
-            >{row.model} at {row.bound}{row.mutant ? `, mutant ${row.mutant}` : ""}; {row.steps} steps</span
-          >
+          <span class="soft">
+            {row.model} at {row.bound}{row.mutant ? `, mutant ${row.mutant}` : ""}; {row.steps} steps
+          </span>
           <code class="soft">{row.id}</code>
         </button>
       </li>

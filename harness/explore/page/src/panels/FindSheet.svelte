@@ -82,9 +82,9 @@
       <label class="row"><input type="radio" bind:group={kind} value="predicate" /> a predicate is true</label>
       <label class="row"><input type="radio" bind:group={kind} value="claim" /> a property is true or false</label>
       <label class="row"><input type="radio" bind:group={kind} value="violation" /> a step violates a property</label>
-      <label class="row"
-        ><input type="radio" bind:group={kind} value="deadlock" /> no action is enabled: a deadlock</label
-      >
+      <label class="row">
+        <input type="radio" bind:group={kind} value="deadlock" /> no action is enabled: a deadlock
+      </label>
     </div>
 
     {#if kind === "predicate"}
@@ -117,9 +117,9 @@
         <ul>
           {#each examples as example (example.text)}
             <li>
-              <button type="button" class="button small" onclick={() => (ui.predicate = example.text)}
-                ><code>{example.text}</code></button
-              >
+              <button type="button" class="button small" onclick={() => (ui.predicate = example.text)}>
+                <code>{example.text}</code>
+              </button>
               <span class="soft">{example.about}</span>
             </li>
           {/each}
@@ -130,9 +130,9 @@
         <select class="field grow" bind:value={claim} aria-label="property" required>
           <option value="">choose a property</option>
           {#each truths as { claim, predicate, kind } (`${claim} ${predicate}`)}
-            <option value={`${claim}\n${predicate}`}
-              >{claim}{predicate === "state" ? "" : `, ${predicate}`} ({kind})</option
-            >
+            <option value={`${claim}\n${predicate}`}>
+              {claim}{predicate === "state" ? "" : `, ${predicate}`} ({kind})
+            </option>
           {/each}
         </select>
         <label class="row"><input type="radio" bind:group={holds} value={true} /> is true</label>
@@ -151,12 +151,12 @@
     <div class="row wrap">
       <button class="button main" disabled={!goal || looking !== null}>{looking ? "searching" : "find"}</button>
       {#if looking}<button type="button" class="button" onclick={() => looking?.abort()}>stop</button>{/if}
-      <label class="row soft"
-        >search at most <input class="field most" type="number" min="1" bind:value={most} placeholder="the default" /> states</label
-      >
-      <label class="row soft" title="Otherwise the search ends at the first path, which random walks may find."
-        ><input type="checkbox" bind:checked={ui.shortest} /> keep looking for a shortest path</label
-      >
+      <label class="row soft">
+        search at most <input class="field most" type="number" min="1" bind:value={most} placeholder="the default" /> states
+      </label>
+      <label class="row soft" title="Otherwise the search ends at the first path, which random walks may find.">
+        <input type="checkbox" bind:checked={ui.shortest} /> keep looking for a shortest path
+      </label>
     </div>
     {#if found}
       <div class="answer" {@attach (answer) => answer.scrollIntoView({ block: "nearest" })}>

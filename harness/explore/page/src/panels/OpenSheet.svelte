@@ -89,11 +89,12 @@
     </div>
     {#if chosen}
       <form onsubmit={open}>
-        <label
-          >bound
+        <label>
+          bound
           <select class="field" bind:value={bound} onchange={() => (set = {})}>
-            {#if bound === STEPPING || Object.keys(stepping).length > 0}<option value={STEPPING}>for stepping</option
-              >{/if}
+            {#if bound === STEPPING || Object.keys(stepping).length > 0}<option value={STEPPING}>
+                for stepping
+              </option>{/if}
             {#each chosen.bounds as { name, distinct } (name)}
               <option value={name}>{name}{distinct === null ? "" : `: ${distinct.toLocaleString("en")} states`}</option>
             {/each}
@@ -104,8 +105,8 @@
             {at.about}{at.profile === "deep" ? "; the check takes long" : ""}
           </p>{/if}
         {#if chosen.mutants.length > 0}
-          <label
-            >mutant
+          <label>
+            mutant
             <select class="field" bind:value={mutant} onchange={plant}>
               <option value="">none</option>
               {#each chosen.mutants as { name, lesson } (name)}<option value={name}>{name}: {lesson}</option>{/each}
@@ -116,8 +117,8 @@
         <button class="button main">open {chosen.name}</button>
         {#if chosen.constants.length > 0}<h3>constants</h3>{/if}
         {#each chosen.constants as { name, about, domain } (name)}
-          <label
-            ><span><code>{name}</code> <span class="soft small">{about}: {domain}</span></span>
+          <label>
+            <span><code>{name}</code> <span class="soft small">{about}: {domain}</span></span>
             <input
               class="field mono"
               value={set[name] ?? preset[name] ?? writtenOf(name)}

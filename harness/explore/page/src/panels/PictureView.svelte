@@ -85,7 +85,7 @@
 
 <!-- It scrolls by itself, so that the keyboard must reach it. -->
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<div class="frame" class:failing={isFailing} role="region" aria-label="picture" tabindex="0" bind:this={region}>
+<div class={["frame", { failing: isFailing }]} role="region" aria-label="picture" tabindex="0" bind:this={region}>
   <div class="row small">
     <button class="button quiet" aria-expanded={ui.picture} onclick={() => (ui.picture = !ui.picture)}>
       <Icon name={ui.picture ? "down" : "right"} />picture
@@ -95,8 +95,9 @@
         {#if session.at > 0}after step {session.at}, with its changes framed
         {:else if model.processes.length > 0}click a process or a message to take a step{/if}
       </span>
-      <label class="row"><input type="checkbox" bind:checked={whole} />all {here.picture ? "messages" : "values"}</label
-      >
+      <label class="row">
+        <input type="checkbox" bind:checked={whole} />all {here.picture ? "messages" : "values"}
+      </label>
     {/if}
   </div>
   {#if ui.picture}

@@ -77,7 +77,7 @@
           {:else}<span class="soft none" title="a property of steps or behaviours, not of single states">·</span>{/each}
         {/if}
       </span>
-      <span class="grow name" class:soft={!claim.checked}>{claim.name}</span>
+      <span class={["grow name", { soft: !claim.checked }]}>{claim.name}</span>
       <span class="tag">{claim.kind}</span>
       {#if !session.server.recorded}
         <span class="small row">
@@ -106,25 +106,28 @@
               class="button small"
               disabled={looking}
               onclick={() => find({ kind: "change", claim: claim.name, predicate }, "its truth does not change")}
-              >next change{predicate === "state" ? "" : ` of ${predicate}`}</button
             >
+              next change{predicate === "state" ? "" : ` of ${predicate}`}
+            </button>
           {/each}
           {#if truths.some((t) => t.predicate === "state")}
-            {@const holds = claim.kind === "can"}
+            {const holds = $derived(claim.kind === "can")}
             <button
               class="button small"
               disabled={looking}
               onclick={() =>
                 find({ kind: "claim", claim: claim.name, holds }, holds ? "it is never true" : "it is never false")}
-              >find where {holds ? "true" : "false"}</button
             >
+              find where {holds ? "true" : "false"}
+            </button>
           {:else if truths.length === 0}
             <button
               class="button small"
               disabled={looking}
               onclick={() => find({ kind: "violation", claim: claim.name }, "no step violates it")}
-              >find a violation</button
             >
+              find a violation
+            </button>
           {/if}
         {/if}
         {#if truths.length > 0}
@@ -132,16 +135,19 @@
             class="button small"
             aria-pressed={watched}
             onclick={() => (session.watched = watched ? null : claim.name)}
-            title="show whether it holds at each step, in the steps tab">at each step</button
+            title="show whether it holds at each step, in the steps tab"
           >
+            at each step
+          </button>
         {/if}
         {#if found?.counterexample}
-          {@const id = found.counterexample}
+          {const id = $derived(found.counterexample)}
           <button
             class="button small"
             onclick={() => session.openCounterexample(() => session.server.counterexample(id), id)}
-            >open its counterexample</button
           >
+            open its counterexample
+          </button>
         {/if}
         {#if claim.stated}<code class="soft stated">{claim.stated}</code>{/if}
       </p>

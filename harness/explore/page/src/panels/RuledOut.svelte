@@ -34,7 +34,7 @@
   <h3 class="part">ruled out by a constant</h3>
   <ul>
     {#each changes as { constant, value }}
-      {@const enabled = actions.filter((one) => one.constant === constant && one.value === value)}
+      {const enabled = $derived(actions.filter((one) => one.constant === constant && one.value === value))}
       <li class="note">
         {#each enabled.slice(0, ACTIONS_SHOWN) as { action }}<p class="soft">{action}</p>{/each}
         {#if enabled.length > ACTIONS_SHOWN}<p class="soft small">and {enabled.length - ACTIONS_SHOWN} more</p>{/if}
@@ -44,9 +44,9 @@
               session.model?.constants[constant] ?? "",
             )}
           </span>
-          <button class="button" onclick={() => session.next(() => session.setConstant(constant, value))}
-            >set {constant}={value}</button
-          >
+          <button class="button" onclick={() => session.next(() => session.setConstant(constant, value))}>
+            set {constant}={value}
+          </button>
         </p>
       </li>
     {/each}

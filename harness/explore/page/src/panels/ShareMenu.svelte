@@ -108,13 +108,13 @@
     <button class="button" data-choice onclick={copyLink}><Icon name="link" />copy the link to this view</button>
   {/if}
   {#if session.model}
-    {@const { explore, check } = session.model.commands}
-    <button class="button" data-choice onclick={() => copyCommand(explore)}
-      ><Icon name="copy" />copy the command that opens it</button
-    >
-    <button class="button" data-choice onclick={() => copyCommand(check)}
-      ><Icon name="copy" />copy the command that checks it</button
-    >
+    {const { explore, check } = $derived(session.model.commands)}
+    <button class="button" data-choice onclick={() => copyCommand(explore)}>
+      <Icon name="copy" />copy the command that opens it
+    </button>
+    <button class="button" data-choice onclick={() => copyCommand(check)}>
+      <Icon name="copy" />copy the command that checks it
+    </button>
   {/if}
   <h2 class="group">save the trace</h2>
   {@render choice("markdown", "Markdown")}

@@ -31,13 +31,17 @@
         class="button quiet sign"
         aria-pressed={isPinned}
         onclick={() => session.setPin(isPinned ? null : session.cursor)}
-        title="pin this state, to compare others with it (p)"><Icon name="pin" label="pin this state" /></button
+        title="pin this state, to compare others with it (p)"
       >
+        <Icon name="pin" label="pin this state" />
+      </button>
       <button
         class="button quiet sign"
         onclick={async () => here && session.say(await copy(writeJson(here.value, 2), "the state as JSON"))}
-        title="copy as JSON"><Icon name="copy" label="copy the state as JSON" /></button
+        title="copy as JSON"
       >
+        <Icon name="copy" label="copy the state as JSON" />
+      </button>
     </div>
     <div class="row wrap small" role="group" aria-label="compare the state">
       <span class="soft">compared with</span>

@@ -38,7 +38,7 @@
     {#snippet row(node: Node, index: number)}
       <span class="index soft">{index}</span>
       {#if session.watched}
-        {@const known = session.truths.get(node.state)?.filter((t) => t.claim === session.watched)}
+        {const known = $derived(session.truths.get(node.state)?.filter((t) => t.claim === session.watched))}
         {#each known as truth (truth.predicate)}
           <Truth
             holds={truth.holds}
@@ -48,10 +48,10 @@
           />
         {:else}<span class="unknown soft">·</span>{/each}
       {/if}
-      {#if node.step?.scene.fault}<span class="open"
-          ><Icon name={node.step.scene.fault} label={node.step.scene.fault} /></span
-        >{/if}
-      <span class="words" class:ahead={index > session.at}>{node.step?.action ?? "initial state"}</span>
+      {#if node.step?.scene.fault}<span class="open">
+          <Icon name={node.step.scene.fault} label={node.step.scene.fault} />
+        </span>{/if}
+      <span class={["words", { ahead: index > session.at }]}>{node.step?.action ?? "initial state"}</span>
       {#each violationTags(index, node.step, session.failure).slice(0, 1) as { text, bad } (text)}
         <span class="row small {bad ? 'bad' : 'soft'}"><Icon name="warning" /><span class="words">{text}</span></span>
       {/each}

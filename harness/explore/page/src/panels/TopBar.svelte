@@ -44,9 +44,9 @@
     <span class="wordmark">proofmark</span>
   </h1>
   {#if session.server.recorded}
-    <span class="row what" title={settingsInWords(all)}
-      ><strong class="cut">{model?.model}</strong><span class="soft cut">{model?.bound} {constants}</span></span
-    >
+    <span class="row what" title={settingsInWords(all)}>
+      <strong class="cut">{model?.model}</strong><span class="soft cut">{model?.bound} {constants}</span>
+    </span>
     <span class="tag">exported: no server</span>
   {:else}
     <button
@@ -60,51 +60,49 @@
     </button>
   {/if}
   {#if model?.mutant}
-    <span class="tag mutant cut" title={model.lesson ?? undefined}>mutant <span class="wide">{model.mutant}</span></span
-    >
+    <span class="tag mutant cut" title={model.lesson ?? undefined}>
+      mutant <span class="wide">{model.mutant}</span>
+    </span>
   {/if}
   <span class="row tools">
-    <button class="button quiet sign" title="undo (u)" disabled={!session.canUndo} onclick={() => session.undo()}
-      ><Icon name="undo" label="undo" /></button
-    >
+    <button class="button quiet sign" title="undo (u)" disabled={!session.canUndo} onclick={() => session.undo()}>
+      <Icon name="undo" label="undo" />
+    </button>
     <button
       class="button quiet sign"
       title="redo (shift u)"
       disabled={!session.canRedo}
-      onclick={() => session.undo(-1)}><Icon name="redo" label="redo" /></button
+      onclick={() => session.undo(-1)}
     >
+      <Icon name="redo" label="redo" />
+    </button>
   </span>
   <span class="grow room"></span>
   {#if !session.server.recorded}
-    <span class="check"
-      ><CheckChip
-        status={check.status}
-        problem={check.problem}
-        gone={check.gone}
-        onopen={() => ui.show("check")}
-      /></span
-    >
+    <span class="check">
+      <CheckChip status={check.status} problem={check.problem} gone={check.gone} onopen={() => ui.show("check")} />
+    </span>
     <span class="row wide">
-      <button class="button quiet" onclick={() => ui.show("stories")} title="stories (s)"
-        ><Icon name="book" /><span class="label">stories</span></button
-      >
-      <button class="button quiet" onclick={() => ui.show("find")} title="find a state (f)"
-        ><Icon name="search" />find</button
-      >
-      <button class="button quiet" onclick={() => ui.show("counterexamples")} title="stored counterexamples (x)"
-        ><Icon name="folder" /><span class="label">counterexamples</span></button
-      >
-      <button class="button quiet" onclick={() => ui.show("compare")} title="compare with a mutant (m)"
-        ><Icon name="compare" /><span class="label">compare</span></button
-      >
+      <button class="button quiet" onclick={() => ui.show("stories")} title="stories (s)">
+        <Icon name="book" /><span class="label">stories</span>
+      </button>
+      <button class="button quiet" onclick={() => ui.show("find")} title="find a state (f)">
+        <Icon name="search" />find
+      </button>
+      <button class="button quiet" onclick={() => ui.show("counterexamples")} title="stored counterexamples (x)">
+        <Icon name="folder" /><span class="label">counterexamples</span>
+      </button>
+      <button class="button quiet" onclick={() => ui.show("compare")} title="compare with a mutant (m)">
+        <Icon name="compare" /><span class="label">compare</span>
+      </button>
     </span>
   {/if}
   <span class="row wide">
     <ShareMenu />
     <ThemeMenu />
-    <button class="button quiet sign" title="help (?)" onclick={() => ui.show("help")}
-      ><Icon name="help" label="help" /></button
-    >
+    <button class="button quiet sign" title="help (?)" onclick={() => ui.show("help")}>
+      <Icon name="help" label="help" />
+    </button>
   </span>
 </header>
 

@@ -65,8 +65,10 @@
             aria-controls="view"
             tabindex={session.tab === name ? 0 : -1}
             onclick={() => (session.tab = name)}
-            onkeydown={press}>{name}</button
+            onkeydown={press}
           >
+            {name}
+          </button>
         {/each}
       </div>
       <span class="grow"></span>
@@ -78,15 +80,19 @@
         class="button quiet sign"
         title="previous step (←)"
         disabled={session.at <= 0}
-        onclick={() => session.along(-1)}><Icon name="back" label="previous step" /></button
+        onclick={() => session.along(-1)}
       >
+        <Icon name="back" label="previous step" />
+      </button>
       <span class="stand soft">{session.at}/{session.steps.length}</span>
       <button
         class="button quiet sign"
         title="next step (→)"
         disabled={session.at >= session.steps.length}
-        onclick={() => session.along(1)}><Icon name="forward" label="next step" /></button
+        onclick={() => session.along(1)}
       >
+        <Icon name="forward" label="next step" />
+      </button>
       <button class="button quiet sign far" title="to the end (end)" onclick={() => session.along(Infinity)}>
         <Icon name="end" label="to the end" />
       </button>

@@ -99,9 +99,9 @@
     >
       <span class="sign" aria-hidden="true">{row.mark ? SIGNS[row.mark] : ""}</span>
       {#if row.mark}<span class="unseen">{row.mark}:</span>{/if}
-      <span class="arrow" class:open={row.open}
-        >{#if row.opens}<Icon name="right" />{/if}</span
-      >
+      <span class={["arrow", { open: row.open }]}>
+        {#if row.opens}<Icon name="right" />{/if}
+      </span>
       <span class="held">
         {#if row.label !== null}<span class="label">{row.label}</span>{/if}
         {#if row.open}

@@ -7,13 +7,13 @@
   const { text, index, colour, mark, highlighted } = $derived(cell);
 </script>
 
-<td class="cell" class:highlighted class:signed={highlighted} style:--colour={colourOf(colour)}>
+<td class={["cell", { highlighted, signed: highlighted }]} style:--colour={colourOf(colour)}>
   {#if index !== undefined}<strong class="index">{index}</strong>{/if}
   {#if was?.text === text || text === ""}{text}{:else}<ins>{text}</ins>{/if}
   {#if mark !== undefined}
-    <strong class="mark"
-      >{#if was?.mark === mark}{mark}{:else}<ins>{mark}</ins>{/if}</strong
-    >
+    <strong class="mark">
+      {#if was?.mark === mark}{mark}{:else}<ins>{mark}</ins>{/if}
+    </strong>
   {/if}
 </td>
 

@@ -25,7 +25,7 @@
 
 <section class="small" aria-label="deciding variables" bind:clientWidth={width}>
   {#if guess}
-    {@const { columns, start, rows, omitted } = guess}
+    {const { columns, start, rows, omitted } = $derived(guess)}
     <p>
       {#if reasons.length > 0}
         <strong>The shaded variables may decide “{run.property}”.</strong> This is a guess: {reasons.join("; ")}.
@@ -40,15 +40,15 @@
       <table>
         <colgroup>
           <col />
-          {#each columns as { reason }}<col class:suspected={reason !== null} />{/each}
+          {#each columns as { reason }}<col class={{ suspected: reason !== null }} />{/each}
         </colgroup>
         <thead>
           <tr>
             <th scope="col">step</th>
             {#each columns as { path, reason }}
-              <th scope="col" class="path" class:suspected={reason !== null}
-                >{#each path.split(/(?=\.)/) as part}<wbr />{part}{/each}</th
-              >
+              <th scope="col" class={["path", { suspected: reason !== null }]}>
+                {#each path.split(/(?=\.)/) as part}<wbr />{part}{/each}
+              </th>
             {/each}
           </tr>
         </thead>

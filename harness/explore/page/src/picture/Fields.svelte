@@ -14,10 +14,10 @@
   const SHORT = 12;
 </script>
 
-<dl class:inline>
+<dl class={{ inline }}>
   {#each fields as { name, text, changed, was }}
-    {@const involved = changed && (words.has(name) || words.has(name.replace(/s$/, "")))}
-    <div class:involved>
+    {const involved = $derived(changed && (words.has(name) || words.has(name.replace(/s$/, ""))))}
+    <div class={{ involved }}>
       <dt class="soft">
         {#each name.split(/(?<=[._])/) as part}{part}<wbr />{/each}
       </dt>

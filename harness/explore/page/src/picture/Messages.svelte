@@ -18,24 +18,25 @@
   const old = $derived(countMessages(before));
 </script>
 
-<ul class:listed={!asArrows} aria-label="messages in flight" style:--columns={processes.length}>
+<ul class={{ listed: !asArrows }} aria-label="messages in flight" style:--columns={processes.length}>
   {#if !asArrows}<li class="soft">messages</li>{/if}
   {#each all.slice(-limit) as [key, { message, copies }] (key)}
-    {@const { from, to, text } = message}
-    {@const span = Math.abs((to ?? from) - from) + 1}
-    {@const leftmost = Math.min(from, to ?? from)}
+    {const { from, to, text } = $derived(message)}
+    {const span = $derived(Math.abs((to ?? from) - from) + 1)}
+    {const leftmost = $derived(Math.min(from, to ?? from))}
     <li class="message" style:grid-column="{leftmost + 1} / span {span}">
       <button
-        class:boxed={!asArrows}
+        class={{ boxed: !asArrows }}
         aria-haspopup="dialog"
         disabled={!onpick}
         onclick={(event) => onpick?.(message, event.currentTarget)}
       >
-        <span class="soft" class:unseen={asArrows}>{processName(processes, from)}</span>
-        <span class="soft" class:unseen={asArrows}>→ {to === null ? "all" : processName(processes, to)}:</span>
+        <span class={["soft", { unseen: asArrows }]}>{processName(processes, from)}</span>
+        <span class={["soft", { unseen: asArrows }]}>→ {to === null ? "all" : processName(processes, to)}:</span>
         {#if copies > (old.get(key)?.copies ?? 0)}<ins>{text}</ins>{:else}{text}{/if}
         {#if copies > 1}×{copies}{/if}
-        {#if asArrows}<span class="shaft" class:back={leftmost !== from} style:margin-inline="{50 / span}%"></span>{/if}
+        {#if asArrows}<span class={["shaft", { back: leftmost !== from }]} style:margin-inline="{50 / span}%"
+          ></span>{/if}
       </button>
     </li>
   {/each}

@@ -9,7 +9,7 @@
   import Messages from "./Messages.svelte";
   import { namedIn } from "./owners";
   import { palette } from "./palette";
-  import type { Arrow, Picture } from "./picture";
+  import type { Arrow, Picture, Process } from "./picture";
   import Relations from "./Relations.svelte";
   import Ring from "./Ring.svelte";
   import Rows from "./Rows.svelte";
@@ -93,7 +93,7 @@
   {/if}
 {/snippet}
 
-<div class="picture small" class:violated bind:clientWidth={width}>
+<div class={["picture small", { violated }]} bind:clientWidth={width}>
   {#if picture.notes.length > 0}
     <ul class="notes" aria-label={violated ? "violation" : "notes"}>
       {#each picture.notes as note}<li class="signed"><Words text={note} /></li>{/each}
@@ -104,15 +104,21 @@
       {@render relations("above")}
       <ul class="processes" aria-label="processes" style:--columns={columns}>
         {#each names as name, index}
-          {@const { role = null, down, values = [], highlighted } = picture.processes[index] ?? {}}
-          {@const marked = highlighted || involved.includes(index)}
-          {@const old = before.processes[index]}
-          {@const first = initial.processes[index]}
-          {@const fields = compareFields(values, old?.values ?? [], first?.values ?? [])}
-          {@const colour =
-            role === null || role === first?.role || down ? undefined : roleColour(role.replace(/[,(].*/, ""))}
-          {@const bare = role === null && !old?.role && !down && !old?.down && !marked && fields.length === 0}
-          <li class:bare class:down class:coloured={colour} class:highlighted={marked} style:--colour={colour}>
+          {const {
+            role = null,
+            down,
+            values = [],
+            highlighted,
+          } = $derived<Partial<Process>>(picture.processes[index] ?? {})}
+          {const marked = $derived(highlighted || involved.includes(index))}
+          {const old = $derived(before.processes[index])}
+          {const first = $derived(initial.processes[index])}
+          {const fields = $derived(compareFields(values, old?.values ?? [], first?.values ?? []))}
+          {const colour = $derived(
+            role === null || role === first?.role || down ? undefined : roleColour(role.replace(/[,(].*/, "")),
+          )}
+          {const bare = $derived(role === null && !old?.role && !down && !old?.down && !marked && fields.length === 0)}
+          <li class={{ bare, down, coloured: colour, highlighted: marked }} style:--colour={colour}>
             <button aria-haspopup="dialog" disabled={!onpick} onclick={(event) => onpick?.(index, event.currentTarget)}>
               <strong>{name}</strong>{#if marked}<span class="signed grow"></span>{/if}{#if onpick}<Icon
                   name="down"

@@ -39,19 +39,18 @@
   <!-- A box spans two columns, so that a grid line runs through its middle. -->
   <div class={place} style:--columns={2 * names.length} style:--lanes={lanes}>
     {#each arches as { arrow, left, right, lane }}
-      {@const { from, to, text, highlighted } = arrow}
-      {@const columns = `${2 * left + 2} / ${2 * right + 2}`}
-      {@const row = place === "above" ? lanes - lane : lane + 2}
+      {const { from, to, text, highlighted } = $derived(arrow)}
+      {const columns = $derived(`${2 * left + 2} / ${2 * right + 2}`)}
+      {const row = $derived(place === "above" ? lanes - lane : lane + 2)}
       <p class="relation" style:grid-column={columns} style:grid-row={row}>
-        <span class="label" class:signed={highlighted}>
-          <strong class:unseen={place !== "list"}>{processName(names, from)} → {processName(names, to)}:</strong>
+        <span class={["label", { signed: highlighted }]}>
+          <strong class={{ unseen: place !== "list" }}>{processName(names, from)} → {processName(names, to)}:</strong>
           {#if old.has(messageKey(arrow))}{text}{:else}<ins>{text}</ins>{/if}
         </span>
       </p>
       {#if place !== "list"}
         <span
-          class="arch"
-          class:highlighted
+          class={["arch", { highlighted }]}
           style:grid-column={columns}
           style:grid-row={place === "above" ? `${row + 1} / -1` : `1 / ${row}`}
           style:margin-inline="{Math.min(3, lanes - lane) * 0.75}rem"

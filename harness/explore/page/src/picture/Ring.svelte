@@ -45,16 +45,16 @@
     <svg viewBox="{-halfWidth} {-halfHeight} {2 * halfWidth} {2 * halfHeight}" aria-hidden="true">
       {#each ring.cells as { colour }, at}<path d={outline(at)} style:--colour={colourOf(colour)} />{/each}
       {#each ring.cells as { mark, highlighted }, at}
-        {@const [cx, cy] = point(at + 1, outer)}
+        {const [cx, cy] = $derived(point(at + 1, outer))}
         {#if highlighted}<path class="highlighted" d={outline(at)} />{/if}
         {#if mark !== undefined}<circle {cx} {cy} r="4" />{/if}
       {/each}
     </svg>
     <ol>
       {#each ring.cells as { text, mark, highlighted }, at}
-        {@const was = before?.cells[at]}
+        {const was = $derived(before?.cells[at])}
         <li>
-          <span class:signed={highlighted} style:translate={beside(at + 0.5)}>
+          <span class={{ signed: highlighted }} style:translate={beside(at + 0.5)}>
             {#if was?.text === text || text === ""}{text}{:else}<ins>{text}</ins>{/if}
           </span>
           {#if mark !== undefined}

@@ -26,10 +26,10 @@
 <table>
   <tbody>
     {#each rows as { name, cells }}
-      {@const old = before.find((row) => row.name === name)?.cells ?? []}
-      {@const gap = startOf(cells) - firstColumn}
-      {@const skipped = Math.max(0, -gap)}
-      {@const removed = countRemoved(old, cells)}
+      {const old = $derived(before.find((row) => row.name === name)?.cells ?? [])}
+      {const gap = $derived(startOf(cells) - firstColumn)}
+      {const skipped = $derived(Math.max(0, -gap))}
+      {const removed = $derived(countRemoved(old, cells))}
       <tr>
         <th scope="row" class="soft">{name}</th>
         {#if cells.length === 0}
@@ -39,7 +39,9 @@
         {/if}
         {#if gap > 0}<td colspan={gap}></td>{/if}
         {#each cells.slice(skipped) as cell, at}
-          {@const was = cell.index === undefined ? old[skipped + at] : old.find(({ index }) => index === cell.index)}
+          {const was = $derived(
+            cell.index === undefined ? old[skipped + at] : old.find(({ index }) => index === cell.index),
+          )}
           <CellView {cell} {was} {colourOf} />
         {/each}
         {#if removed > 0}<td><ins>{count(removed, "entry", "entries")} removed</ins></td>{/if}

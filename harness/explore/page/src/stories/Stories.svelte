@@ -49,7 +49,7 @@
   </ul>
 {/if}
 {#each GROUPS as { kind, name, hint } (kind)}
-  {@const stories = all.filter((story) => story.kind === kind && !cards.includes(story))}
+  {const stories = $derived(all.filter((story) => story.kind === kind && !cards.includes(story)))}
   {#if stories.length > 0}
     <details open={all.length <= FEW}>
       <summary>{name} <span class="soft">({stories.length}): {hint}</span></summary>

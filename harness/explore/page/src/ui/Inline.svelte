@@ -19,11 +19,17 @@
   const tokens = $derived(tokensOf(now, before ?? undefined, most, brief));
 </script>
 
-<span class="value"
-  >{#each tokens as { text, kind, mark }, i (i)}{#if mark === "added"}<ins class={kind}>{text}</ins
-      >{:else if mark === "removed"}<del class={kind}>{text}</del>{:else}<span class={kind}>{text}</span
-      >{/if}{/each}</span
->
+<span class="value">
+  {#each tokens as { text, kind, mark }, i (i)}
+    {#if mark === "added"}
+      <ins class={kind}>{text}</ins>
+    {:else if mark === "removed"}
+      <del class={kind}>{text}</del>
+    {:else}
+      <span class={kind}>{text}</span>
+    {/if}
+  {/each}
+</span>
 
 <style>
   .value {

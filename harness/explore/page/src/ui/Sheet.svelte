@@ -33,7 +33,7 @@
 </script>
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<dialog bind:this={dialog} class:wide aria-labelledby={id} {onclose} oncancel={onclose} onclick={beside}>
+<dialog bind:this={dialog} class={{ wide }} aria-labelledby={id} {onclose} oncancel={onclose} onclick={beside}>
   <header>
     <h2 {id}>{title}</h2>
     <button class="button quiet sign" onclick={onclose} aria-label="close"><Icon name="close" /></button>

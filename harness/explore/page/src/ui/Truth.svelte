@@ -20,7 +20,7 @@
 
 <span class="truth {holds ? 'good' : mild ? 'soft' : 'bad'}">
   <Icon name={holds ? "check" : mild ? "dash" : "cross"} />
-  <span class:unseen={quiet}>{said}</span>
+  <span class={{ unseen: quiet }}>{said}</span>
 </span>
 
 <style>

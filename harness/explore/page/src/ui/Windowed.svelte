@@ -118,7 +118,7 @@
 >
   <div class="all" role="presentation" style:height={`${items.length * line}px`}>
     {#each shown as item, i ((first + i) % places)}
-      {@const index = first + i}
+      {const index = $derived(first + i)}
       <!-- svelte-ignore a11y_click_events_have_key_events, a11y_interactive_supports_focus, a11y_mouse_events_have_key_events -->
       <div
         class="row-of"
