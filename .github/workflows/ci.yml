@@ -39,6 +39,10 @@ jobs:
             !target/**/debug/deps/libproofmark*
           key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}
           restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-
+      - if: matrix.job == 'browser'
+        uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$JOB"

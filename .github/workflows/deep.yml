@@ -69,6 +69,11 @@ jobs:
           persist-credentials: false
           # The jobs `released_examples` and `upgrade` take the released commit from the history.
           fetch-depth: 0
+      # The example for Redlock runs in Node.js.
+      - if: contains(matrix.job, 'redlock')
+        uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       # Ubuntu denies user namespaces to most programs, and the fault tests need them for partitions.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: |
