@@ -36,33 +36,6 @@ install_tool() {
     fi
 }
 
-# Puts the Rust version that proofmark-testing names on the PATH, where rust-toolchain.toml cannot override it.
-use_oldest_rust() {
-    local version conda
-    version=$(sed -n 's/^rust-version = "\(.*\)"$/\1.0/p' harness/testing/Cargo.toml)
-    conda="$tools/conda/rust-$version"
-    PATH="$conda/bin:$PATH"
-    if has_rust "$version"; then
-        return
-    fi
-
-    if command -v rustup >/dev/null && rustup toolchain install "$version" --profile minimal --no-self-update; then
-        PATH="$(rustup run "$version" rustc --print sysroot)/bin:$PATH"
-    elif command -v micromamba >/dev/null; then
-        micromamba create -y -q -p "$conda" -c conda-forge "rust==$version"
-    fi
-
-    hash -r
-    if ! has_rust "$version"; then
-        echo "error: neither rustup nor micromamba has installed Rust $version; put that version on the PATH" >&2
-        exit 1
-    fi
-}
-
-has_rust() {
-    [ "$(version_of rustc)" = "$1" ] && [ "$(version_of cargo)" = "$1" ]
-}
-
 # Prints the first version number in a tool's answer to --version, or nothing if the tool is missing.
 version_of() {
     if [[ $("$1" --version 2>/dev/null) =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then

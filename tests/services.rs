@@ -69,7 +69,7 @@ fn a_seed_determines_the_recording_of_a_violation() {
         assert!(fs::read_to_string(here.path().join("kv.xml")).unwrap().contains("operations are linearizable"));
         ["trace.jsonl", "history.txt"].map(|file| fs::read(here.path().join(directory).join(file)).unwrap())
     };
-    assert!(record() == record());
+    assert_eq!(record(), record());
 }
 
 #[test]

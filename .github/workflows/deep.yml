@@ -49,7 +49,6 @@ jobs:
           - disk
           - unreached
           - newest
-          - oldest
           - install
           - macos
           - bounds consensus voting single-decree-paxos replicated-log register

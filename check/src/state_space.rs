@@ -457,7 +457,7 @@ impl<D: Describe> Walk for Space<D> {
     }
 
     fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
-        self.taken(id, edge).map(|(action, next)| self.model.scene(&self.states[id], action, &next)).unwrap_or_default()
+        self.taken(id, edge).map_or_default(|(action, next)| self.model.scene(&self.states[id], action, &next))
     }
 
     fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>) {

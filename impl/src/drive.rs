@@ -174,7 +174,7 @@ pub enum Error {
     },
     /// A node of the store has no roles, although it or its cluster has had them.
     #[error("{directory} belongs to a cluster with roles{}, but this node has none, so every certificate would have all \
-             rights", .peer.map(|peer| format!(", as node {peer} has shown")).unwrap_or_default())]
+             rights", .peer.map_or_default(|peer| format!(", as node {peer} has shown")))]
     LacksRoles {
         /// The data directory.
         directory: PathBuf,

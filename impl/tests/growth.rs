@@ -327,7 +327,7 @@ impl<L: Protocol> Cluster<L> {
 }
 
 fn encoded_bytes(value: &impl Serialize) -> u64 {
-    postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap() as u64
+    postcard::serialized_size(value).unwrap() as u64
 }
 
 trait Protocol: ReplicatedLog<Proposal<SessionCommand<Command>>> {

@@ -100,8 +100,8 @@ fn fingerprints_keep_their_bytes() {
     config.lease = Some(Duration::from_nanos(7));
     config.election.least = Duration::from_secs(1);
     let of_paxos = paxos::Config::new(ids[0], Members::new(ids, []).with_accept_quorum(1)).fingerprint();
-    assert_eq!(postcard::to_allocvec(&config.fingerprint()).unwrap(), [3, 1, 2, 3, 0, 1, 0, 7, 1, 0]);
-    assert_eq!(postcard::to_allocvec(&of_paxos).unwrap(), [3, 1, 2, 3, 1, 1, 3]);
+    assert_eq!(postcard::to_vec(&config.fingerprint()).unwrap(), [3, 1, 2, 3, 0, 1, 0, 7, 1, 0]);
+    assert_eq!(postcard::to_vec(&of_paxos).unwrap(), [3, 1, 2, 3, 1, 1, 3]);
     assert!(of_paxos.check(&config.fingerprint()).is_err());
 }
 

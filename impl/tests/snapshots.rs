@@ -301,7 +301,7 @@ with_each_protocol!(a_server_frees_the_snapshot_of_its_checkpoint_before_it_read
 fn a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log<L: Protocol>() {
     let mut cluster = Cluster::<L>::new();
     let (index, expected) = (cluster.nodes[0].status().commit_index, cluster.nodes[0].machine().clone());
-    let snapshot = Bytes::from(postcard::to_allocvec(&expected).unwrap());
+    let snapshot = Bytes::from(postcard::to_vec(&expected).unwrap());
     let checkpoint = cluster.nodes[0].log().checkpoint(index, snapshot.clone());
     let read_log = |_: &mut Vec<_>| snapshot.is_unique().then_some(()).ok_or("the snapshot is still in memory");
     cluster.nodes[0] = Server::recover_from_checkpoint(&config::<L>(0), checkpoint, read_log).unwrap().0;
@@ -332,7 +332,7 @@ with_each_protocol!(a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_la
 fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Protocol>() {
     let (mut cluster, large) = (Cluster::<L>::caught_up(), Bytes::from(vec![0; 40 << 20]));
     let start = cluster.nodes[0].status().commit_index;
-    let snapshot = postcard::to_allocvec(cluster.nodes[0].machine()).unwrap();
+    let snapshot = postcard::to_vec(cluster.nodes[0].machine()).unwrap();
     (0..9).for_each(|_| cluster.write(&large));
 
     let records = cluster.nodes[0].log().checkpoint(start, snapshot.into());

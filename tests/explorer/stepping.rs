@@ -129,5 +129,5 @@ fn only_clients_that_accept_gzip_get_it() {
     let (_, plain) = fetch("identity");
     let (is_encoded, compressed) = fetch("br, gzip");
     assert!(is_encoded && compressed.starts_with(&[0x1f, 0x8b]) && compressed.len() < plain.len() / 2);
-    assert!(fetch("gzip;q=0") == (false, plain));
+    assert_eq!(fetch("gzip;q=0"), (false, plain));
 }

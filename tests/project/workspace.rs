@@ -113,7 +113,7 @@ fn shared_features(metadata: &Metadata) -> String {
             packages.rfind(|package| package.name == dependency.name && dependency.req.matches(&package.version));
         // An optional dependency may be unused.
         let Some(used) = used else { continue };
-        let platform = dependency.target.as_ref().map(|target| format!("target.'{target}'.")).unwrap_or_default();
+        let platform = dependency.target.as_ref().map_or_default(|target| format!("target.'{target}'."));
         let kind = if dependency.kind == DependencyKind::Build { "build-" } else { "" };
         let table = format!("{platform}{kind}dependencies");
         let enabled = features.entry((table, &dependency.name, &used.version)).or_default();

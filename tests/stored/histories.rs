@@ -106,7 +106,7 @@ fn describe(history: &RecordedHistory, operation: &Operation) -> String {
     format!(
         "{}..{} {} {} {}: {} {}",
         operation.invoked(),
-        operation.completed().map(|position| position.to_string()).unwrap_or_default(),
+        operation.completed().map_or_default(|position| position.to_string()),
         history.processes()[operation.process()],
         operation.function(),
         operation.input(),

@@ -19,7 +19,7 @@ pub(super) fn action_in_words<A: CheckableActor, C, H: CheckableHistory>(
 ) -> String {
     let name = |id: &Id| {
         let index = usize::from(*id);
-        process_name(&model.actors.get(index).map(Actor::name).unwrap_or_default(), index)
+        process_name(&model.actors.get(index).map_or_default(Actor::name), index)
     };
     match action {
         Action::<A>::Deliver { src, dst, msg } => format!("{} receives {} from {}", name(dst), text(msg), name(src)),

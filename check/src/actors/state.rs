@@ -21,7 +21,7 @@ pub(super) struct PackedState {
     /// has them by channel, and in each channel by age.
     ///
     /// They are inline if they are few, since a level waits too long to stay in the cache and is then read in sequence.
-    numbers: SmallVec<[u32; 24]>,
+    numbers: SmallVec<u32, 24>,
     actors: u32,
 }
 
@@ -48,7 +48,7 @@ impl PackedState {
     ) -> Self {
         let history = parts.histories.intern(whole.history.clone());
         let actors = whole.actor_states.len();
-        let numbers: SmallVec<_> = (0..actors).map(|actor| parts.local(Local::of(whole, actor))).collect();
+        let numbers: SmallVec<_, _> = (0..actors).map(|actor| parts.local(Local::of(whole, actor))).collect();
         let digest =
             numbers.iter().fold(parts.histories.digest(history), |sum, &local| sum + parts.locals.digest(local));
         let mut state = Self { digest, history, last: None, numbers, actors: actors as u32 };
@@ -100,7 +100,7 @@ impl PackedState {
 impl Clone for PackedState {
     #[inline]
     fn clone(&self) -> Self {
-        Self { numbers: SmallVec::from_slice(&self.numbers), ..*self }
+        Self { numbers: SmallVec::from(&self.numbers[..]), ..*self }
     }
 }
 
@@ -158,7 +158,7 @@ impl<A: CheckableActor, H: CheckableHistory> Messages<'_, A, H> {
     #[inline]
     pub(super) fn remember(&mut self, message: u32) {
         let digest = |last: u32| self.parts.events.digest(last).in_role(0);
-        let before = self.state.last.replace(message).map(digest).unwrap_or_default();
+        let before = self.state.last.replace(message).map_or_default(digest);
         self.state.digest = self.state.digest - before + digest(message);
     }
 

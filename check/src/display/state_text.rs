@@ -65,7 +65,7 @@ fn whole(tree: &Tree<'_>) -> Value {
     let name = open.trim_end_matches(['{', '(', '[']).trim_end();
     match open.chars().last() {
         Some('{') if has_keys => {
-            let key = |part: &Part<'_>| part.key.as_ref().map(ToString::to_string).unwrap_or_default();
+            let key = |part: &Part<'_>| part.key.as_ref().map_or_default(ToString::to_string);
             Value::Record(parts.iter().map(|part| (key(part), whole(&part.value))).collect())
         }
         Some('{') => Value::Set(values().collect()),
@@ -113,7 +113,7 @@ fn places<'t, 'a>(path: &str, old: &'t Group<'a>, new: &'t Group<'a>) -> Option<
         "{" => entries(path, old, new),
         "[" if is_as_long || (begins_alike() && !is_short()) => of_parts(&|at| format!("{path}[{at}]")),
         open if open.ends_with('{') && old.names().eq(new.names()) => {
-            of_parts(&|at| field(old.names().nth(at).flatten().map(ToString::to_string).unwrap_or_default()))
+            of_parts(&|at| field(old.names().nth(at).flatten().map_or_default(ToString::to_string)))
         }
         open if open.ends_with('(') && is_as_long && !is_short() => {
             of_parts(&|at| if old.parts.len() == 1 { path.to_owned() } else { field(at.to_string()) })

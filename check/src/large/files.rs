@@ -230,28 +230,14 @@ fn lock(directory: &Path) -> Result<File, String> {
 }
 
 /// Opens a file, and locks it until it is closed. Returns `None` if it is already locked.
-#[cfg(unix)]
 fn try_lock(path: &Path) -> Result<Option<File>, String> {
-    use rustix::fs::{FlockOperation, flock};
-
-    let file = File::options().create(true).append(true).open(path).map_err(|error| failed("open", path, &error))?;
-    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+    // Windows locks only a file that is open for reading or writing.
+    let opened = File::options().create(true).read(true).append(true).open(path);
+    let file = opened.map_err(|error| failed("open", path, &error))?;
+    match file.try_lock() {
         Ok(()) => Ok(Some(file)),
-        Err(rustix::io::Errno::WOULDBLOCK) => Ok(None),
-        Err(error) => Err(failed("lock", path, &error.into())),
-    }
-}
-
-/// Opens a file that nobody else can open until it is closed. Returns `None` if it is already open.
-#[cfg(windows)]
-fn try_lock(path: &Path) -> Result<Option<File>, String> {
-    use std::os::windows::fs::OpenOptionsExt as _;
-    const ERROR_SHARING_VIOLATION: i32 = 32;
-
-    match File::options().create(true).append(true).share_mode(0).open(path) {
-        Ok(file) => Ok(Some(file)),
-        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => Ok(None),
-        Err(error) => Err(failed("open", path, &error)),
+        Err(fs::TryLockError::WouldBlock) => Ok(None),
+        Err(fs::TryLockError::Error(error)) => Err(failed("lock", path, &error)),
     }
 }
 

@@ -131,7 +131,7 @@ impl Queue {
         self.read(&mut length)?;
         let mut bytes = vec![0; u32::from_le_bytes(length) as usize];
         self.read(&mut bytes)?;
-        postcard::from_bytes(&bytes).map_err(|error| format!("the frontier's file was changed: {error}"))
+        postcard::from_bytes(&bytes).map_err(|_| "the frontier's file was changed".to_owned())
     }
 
     /// Reads the next bytes. A piece is all in the file or all in the tail.

@@ -143,10 +143,10 @@ impl From<String> for Halt {
 }
 
 pub(super) fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(message).expect("all lists of a message have a known length")
+    postcard::to_vec(message).expect("all lists of a message have a known length")
 }
 
 pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Halt> {
     postcard::from_bytes(bytes)
-        .map_err(|error| Halt::Network(format!("a message is not valid ({error}); run the same program on all hosts")))
+        .map_err(|_| Halt::Network("a message is not valid; run the same program on all hosts".to_owned()))
 }

@@ -151,7 +151,7 @@ impl<'a> Worker<'a> {
 
     /// Returns the steps that refinements have explained in this process.
     pub(super) fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>> {
-        self.rebuilders.first().map(Rebuilder::witnessed).unwrap_or_default()
+        self.rebuilders.first().map_or_default(Rebuilder::witnessed)
     }
 
     /// Returns the resources of this process.

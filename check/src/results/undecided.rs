@@ -21,7 +21,7 @@ pub struct Undecided {
 
 impl fmt::Display for Undecided {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = self.steps.last().map(|step| value_on_one_line(&step.state)).unwrap_or_default();
+        let state = self.steps.last().map_or_default(|step| value_on_one_line(&step.state));
         write!(
             f,
             "the goal of `{}` is out of reach within the boundary, and was not found in up to {PROBE_STEPS} steps \

@@ -51,7 +51,7 @@ pub fn high_water() -> u64 {
 /// this.
 pub fn attainable() -> Option<u64> {
     let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
-    let machine = System::new_with_specifics(what);
+    let machine = System::new_with_specifics(what).ok()?;
     if machine.total_memory() == 0 {
         return None;
     }
@@ -80,7 +80,7 @@ fn safe_share_of(attainable: u64) -> u64 {
 
 fn resident_by_sysinfo() -> u64 {
     let me = Pid::from_u32(std::process::id());
-    let mut system = System::new();
+    let Ok(mut system) = System::new() else { return 0 };
     let what = ProcessRefreshKind::nothing().with_memory();
     system.refresh_processes_specifics(ProcessesToUpdate::Some(&[me]), false, what);
     system.process(me).map_or(0, sysinfo::Process::memory)

@@ -166,7 +166,7 @@ fn safety(
             None if is_can => Finding::Unmet,
             None => Finding::Holds,
         };
-        let witnessed = witnessed.get_mut(at).map(std::mem::take).unwrap_or_default();
+        let witnessed = witnessed.get_mut(at).map_or_default(std::mem::take);
         Ok(PropertyOutcome { name: claim.name.to_owned(), kind: claim.formula.kind(), finding, witnessed })
     });
     let deadlock = claims.deadlock.then(|| {

@@ -49,7 +49,7 @@ impl SystemEntry {
 
     /// The cases of its concurrent code.
     pub fn cases(&self) -> Vec<interleave::Case> {
-        self.interleavings.map(Interleavings::cases).unwrap_or_default()
+        self.interleavings.map_or_default(Interleavings::cases)
     }
 }
 

@@ -2,7 +2,6 @@
 
 use crate::file::{Change, File, Kind};
 use crate::names::{self, Stamped};
-use crate::queue::pop_front_if;
 use crate::ranges::{ALL, indices, inner_pages, outer_pages, split};
 use crate::{Contents, CrashStates, NameChange, Patch};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -396,13 +395,13 @@ impl Disk {
         let old = self.ext4.ticks.partition_point(|&(start, _)| start + COMMIT_INTERVAL <= now);
         if let Some(&(_, until)) = self.ext4.ticks.range(..old).next_back() {
             self.commit_journal(until);
-            while let Some((stamp, file)) = pop_front_if(&mut self.ext4.flushed, |(stamp, _)| *stamp <= until) {
+            while let Some((stamp, file)) = self.ext4.flushed.pop_front_if(|(stamp, _)| *stamp <= until) {
                 if !self.is_synced(file) {
                     self.edit(file, |log| log.commit(stamp));
                 }
             }
         }
-        while let Some((_, until)) = pop_front_if(&mut self.ext4.ticks, |(start, _)| *start + WRITEBACK_AGE <= now) {
+        while let Some((_, until)) = self.ext4.ticks.pop_front_if(|(start, _)| *start + WRITEBACK_AGE <= now) {
             self.sync_all(until);
         }
     }

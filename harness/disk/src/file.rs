@@ -3,7 +3,6 @@
 //! A change is recorded before its call, which may fail or write less. So the log has no new bytes. They follow from
 //! the later changes and the current contents.
 
-use crate::queue::pop_front_if;
 use crate::ranges::{ALL, Ranges, indices, inner_pages, outer_pages, split};
 use crate::{Before, PAGE, Patch, Stamp};
 use std::collections::{BTreeMap, VecDeque};
@@ -116,7 +115,7 @@ impl File {
     /// Makes all changes up to a stamp durable.
     pub(crate) fn commit(&mut self, until: Stamp) {
         self.commit_metadata(until);
-        while let Some(change) = pop_front_if(&mut self.changes, |change| change.stamp <= until) {
+        while let Some(change) = self.changes.pop_front_if(|change| change.stamp <= until) {
             self.memory -= change.memory();
             self.extend(self.changes.front().map_or(change.end, |next| next.old_length.min(change.end)));
         }
@@ -126,7 +125,7 @@ impl File {
     /// that has altered the durable length or the blocks, or 0.
     pub(crate) fn commit_metadata(&mut self, until: Stamp) -> Stamp {
         let mut last = 0;
-        while let Some(stamp) = pop_front_if(&mut self.metadata, |stamp| *stamp <= until) {
+        while let Some(stamp) = self.metadata.pop_front_if(|stamp| *stamp <= until) {
             // The parts of a punch share a stamp.
             let mut index = self.count(stamp - 1);
             while !self.changes[index].kind.is_metadata() {

@@ -12,7 +12,6 @@ mod disk;
 mod file;
 mod mask;
 mod names;
-mod queue;
 mod ranges;
 mod space;
 

@@ -77,7 +77,7 @@ pub(crate) fn page(
     file: Option<FailureFile>,
 ) -> Result<String, String> {
     let title = match &shown {
-        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, &shown.property),
+        PageContent::Counterexample(shown) => format!("{}: {}", shown.case.model, shown.property),
         PageContent::Path { property: Some(property), .. } => format!("{}: {}", open.view.model, property),
         PageContent::Start | PageContent::Path { .. } => format!("{} at {}", open.view.model, open.view.bound),
     };

@@ -148,7 +148,7 @@ pub(crate) fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budg
         ClusterView {
             key,
             states: members.len(),
-            sample: ids().next().map(|id| name_of(walk.fingerprint(id))).unwrap_or_default(),
+            sample: ids().next().map_or_default(|id| name_of(walk.fingerprint(id))),
             initial: ids().any(|id| initial.contains(&id)),
             violating: ids().filter(|&id| !walk.broken(id).is_empty()).count(),
             deadlocks: ids().filter(|&id| is_deadlock(&***walk, id)).count(),

@@ -207,21 +207,21 @@ fn words(judgement: &Judgement) -> String {
     match verdict {
         Verdict::Ok => {
             let expected = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Expected);
-            let expected: Vec<_> = expected.map(|property| format!("`{}`", &property.name)).collect();
+            let expected: Vec<_> = expected.map(|property| format!("`{}`", property.name)).collect();
             let but = match expected.as_slice() {
                 [] => String::new(),
                 expected => format!(", except the expected failures: {}", expected.join(", ")),
             };
             format!("every property holds in all {states} of the bound `{bound}`{but}")
         }
-        Verdict::Vacuous => format!("all {states} of `{bound}` were explored, but {}", &judgement.vacuities.join("; ")),
+        Verdict::Vacuous => format!("all {states} of `{bound}` were explored, but {}", judgement.vacuities.join("; ")),
         Verdict::Incomplete => {
             let cut = judgement.cut.as_deref().unwrap_or("the search stopped early");
             format!("incomplete: {cut}; no violation in {states} of `{bound}`")
         }
         Verdict::Violated => {
             let failed = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
-            let names: Vec<_> = failed.map(|property| format!("`{}`", &property.name)).collect();
+            let names: Vec<_> = failed.map(|property| format!("`{}`", property.name)).collect();
             let rest = judgement.cut.as_ref().map_or_else(String::new, |cut| format!("; incomplete: {cut}"));
             format!("violated at `{bound}`: {}, in {states}{rest}", names.join(", "))
         }

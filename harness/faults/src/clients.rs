@@ -119,7 +119,7 @@ impl Clients {
     /// Returns a clause with the latest error of an operation.
     pub(crate) fn latest_error(&self) -> String {
         let latest = self.session.errors().last_key_value();
-        latest.map(|(_, error)| format!("; the latest error is: {error}")).unwrap_or_default()
+        latest.map_or_default(|(_, error)| format!("; the latest error is: {error}"))
     }
 }
 

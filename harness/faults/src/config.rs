@@ -137,7 +137,7 @@ impl Test {
                 return Err(Error::new(InputError::unknown(&format!("variable of {}", path.display()), name, known)));
             }
         }
-        let here = std::path::absolute(path)?.parent().map(Path::to_owned).unwrap_or_default();
+        let here = std::path::absolute(path)?.parent().map_or_default(Path::to_owned);
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         Self::of(&root, names, name, here).map_err(show)
     }

@@ -190,7 +190,7 @@ impl Network {
 
     pub(crate) fn namespaces_of(&self, host: &str) -> Vec<PathBuf> {
         let host = self.index(host);
-        self.carrier.as_ref().map(|carrier| carrier.namespaces_of(host)).unwrap_or_default()
+        self.carrier.as_ref().map_or_default(|carrier| carrier.namespaces_of(host))
     }
 
     /// Puts a proxy in front of each port, for each of the senders to its host.

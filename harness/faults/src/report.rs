@@ -33,7 +33,7 @@ pub struct Report {
 
 impl Report {
     pub(crate) fn new(record: Record) -> Self {
-        let progress = record.progress.map(|limit| Progress::of(&record, limit)).unwrap_or_default();
+        let progress = record.progress.map_or_default(|limit| Progress::of(&record, limit));
         let findings = verdict::findings(&record, &progress);
         let availability = Availability::of(&record);
         Self { record, findings, availability, progress, repeat: None, trace: None }
@@ -138,7 +138,7 @@ impl Report {
         let (history, operation) = (self.history(), &self.history().operations()[index]);
         let (label, process) = (history.label(index), &history.processes()[operation.process()]);
         let (client, node) = self.record.client(index);
-        let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
+        let node = node.map_or_default(|node| format!(" at {node}"));
         format!("{label} of process {process} ({client}{node}), {}: {operation}", operation.outcome().name())
     }
 

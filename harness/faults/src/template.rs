@@ -331,7 +331,7 @@ fn pieces(mut text: &str) -> Vec<Piece<'_>> {
 /// Splits a text that starts with a name and a closing brace.
 fn name_and_rest(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_at(text.find(|c: char| c != '.' && !is_of_name(c))?);
-    Some((name, rest.strip_prefix('}')?)).filter(|_| name.starts_with(|c: char| c.is_ascii_alphabetic()))
+    name.starts_with(|c: char| c.is_ascii_alphabetic()).then_some((name, rest.strip_prefix('}')?))
 }
 
 /// Returns whether a text can name a node, a port, a list, a variable or a fault.

@@ -50,7 +50,7 @@ impl Drawing {
             match *event {
                 Event::Invoked(id) => operations.push(Operation {
                     client: history.client(id),
-                    input: history.operation(id).map(|input| format!("{input:?}")).unwrap_or_default(),
+                    input: history.operation(id).map_or_default(|input| format!("{input:?}")),
                     response: history.response(id).map(|response| format!("{response:?}")),
                     invoked: at,
                     answered: None,

@@ -79,7 +79,7 @@ fn violation(history: &RecordedHistory, anomaly: &Anomaly) -> serde_json::Value 
     let mut edges = Vec::new();
     for (previous, edge) in cycle.last().into_iter().chain(cycle).zip(cycle) {
         let operation = history.operations().get(edge.from);
-        let steps = operation.map(|it| marked_steps(it, previous.to_step, edge.from_step)).unwrap_or_default();
+        let steps = operation.map_or_default(|it| marked_steps(it, previous.to_step, edge.from_step));
         edges.push(json!({"from": edge.from, "to": edge.to, "kind": edge.kind, "reason": edge.reason, "steps": steps}));
     }
     json!({"name": name, "operations": operations, "sentences": sentences, "cycle": edges})

@@ -21,14 +21,14 @@ mod no_weak_exchanges;
 mod scheduler;
 mod system;
 
-cfg_if::cfg_if! {
-    if #[cfg(all(
+cfg_select! {
+    all(
         feature = "symbols",
         target_os = "linux",
         target_env = "gnu",
         any(target_arch = "x86_64", target_arch = "aarch64"),
         not(target_feature = "crt-static"),
-    ))] {
+    ) => {
         #[expect(unsafe_code, reason = "see the documentation of the crate")]
         mod symbols;
         pub use symbols::fairness::{has_due_handover, postpone_handovers, reserve_lock_table};
@@ -36,7 +36,8 @@ cfg_if::cfg_if! {
         use symbols::{fence, scheduled, trap};
         /// Whether this build redirects any calls.
         pub const IS_AVAILABLE: bool = true;
-    } else {
+    }
+    _ => {
         mod no_fence;
         mod unscheduled;
         use no_fence as fence;

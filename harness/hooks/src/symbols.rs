@@ -55,8 +55,8 @@ pub(crate) mod scheduled;
 mod sockets;
 mod transfers;
 
-cfg_if::cfg_if! {
-    if #[cfg(target_arch = "x86_64")] {
+cfg_select! {
+    target_arch = "x86_64" => {
         mod interrupts;
         mod trap;
         mod vdso;
@@ -65,7 +65,8 @@ cfg_if::cfg_if! {
         pub(crate) use trap::trap;
         use weak_exchanges::is_weak_exchange;
         pub use weak_exchanges::{fail_weak_exchanges, find_weak_exchanges};
-    } else {
+    }
+    _ => {
         pub use crate::no_weak_exchanges::{fail_weak_exchanges, find_weak_exchanges};
         fn is_weak_exchange(_caller: usize) -> bool {
             false
@@ -97,8 +98,8 @@ struct Original {
 
 /// The type of a result.
 trait Returned {
-    /// The value that stands for an error.
-    const FAILED: Self;
+    /// Returns the value that stands for an error.
+    fn failed() -> Self;
 }
 
 impl Original {
@@ -118,27 +119,43 @@ impl Original {
 }
 
 impl Returned for i32 {
-    const FAILED: Self = -1;
+    fn failed() -> Self {
+        -1
+    }
 }
 
 impl Returned for u32 {
-    const FAILED: Self = Self::MAX;
+    fn failed() -> Self {
+        Self::MAX
+    }
 }
 
 impl Returned for i64 {
-    const FAILED: Self = -1;
+    fn failed() -> Self {
+        -1
+    }
 }
 
 impl Returned for isize {
-    const FAILED: Self = -1;
+    fn failed() -> Self {
+        -1
+    }
 }
 
 impl Returned for () {
-    const FAILED: Self = ();
+    fn failed() {}
+}
+
+impl Returned for ! {
+    fn failed() -> Self {
+        unreachable!("every C library has `abort` and `exit`")
+    }
 }
 
 impl<T> Returned for *mut T {
-    const FAILED: Self = ptr::null_mut();
+    fn failed() -> Self {
+        ptr::null_mut()
+    }
 }
 
 /// Returns the system if this thread is simulated.
@@ -199,7 +216,7 @@ fn unsupported<T: Returned>(call: &'static str, descriptor: c_int) -> Option<T> 
 
 fn fail<T: Returned>(number: c_int) -> T {
     set_errno(number);
-    T::FAILED
+    T::failed()
 }
 
 fn errno() -> c_int {

@@ -249,7 +249,7 @@ fn a_thousand_operations_of_few_clients_are_decided() {
 fn a_thousand_operations_of_few_clients_are_refused() {
     let mut history = recorded(1_000, 4, usize::MAX);
     history.at_once(transaction("a", &[]), Committed(vec![9]));
-    assert!(refused(&Store, &history).prefix.len() == 1_000);
+    assert_eq!(refused(&Store, &history).prefix.len(), 1_000);
 }
 
 /// Each of twenty pending writes may have taken effect anywhere, but a read can see only the last that did.

@@ -118,7 +118,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
         next: impl Fn(&mut N) -> Option<Duration> + Send + Sync + 'static,
         fire: impl Fn(&mut N) + Send + Sync + 'static,
     ) -> Self {
-        let allowed = Duration::from_micros(1)..=Duration::from_secs(86_400);
+        let allowed = Duration::from_micros(1)..=Duration::from_hours(24);
         assert!(allowed.contains(&longest_timeout), "the longest timeout must be from a microsecond to a day");
         self.test.longest_timeout = nanos(longest_timeout);
         set_once(&mut self.test.code.timer, "`tick` or `deadline`", Box::new(move |node| fire(typed(node))));

@@ -97,7 +97,7 @@ fn step(entry: &Entry, begins_recovery: bool, short_texts: &BTreeMap<&str, Strin
     }
 
     // The lane already names the node.
-    let subject = scene.process.map(|node| name(node) + " ").unwrap_or_default();
+    let subject = scene.process.map_or_default(|node| name(node) + " ");
     let mut marks: Vec<_> = entry.results.iter().map(|text| text.strip_prefix(&subject).unwrap_or(text)).collect();
     if begins_recovery {
         marks.insert(0, "the faults have ended");

@@ -36,7 +36,7 @@ pub fn case_for(
     let header = inputs.first().map(external_trace::header_of).transpose();
     let header = header.map_err(|error| InputError::new(error.to_string().trim_start_matches("error: ")))?;
     let header = header.flatten().filter(|header| header.model.as_deref() == Some(row.name));
-    let constants = header.map(|header| header.set()).unwrap_or_default();
+    let constants = header.map_or_default(|header| header.set());
     row.case(bound, &[&constants, set].concat(), mutant)
 }
 
@@ -103,7 +103,7 @@ pub(crate) fn follow_and_excuse(
 /// If there is no such model, or it does not have these constants.
 pub fn case_of(registry: &Registry, text: &str) -> Result<Option<Case>, InputError> {
     let header = external_trace::header(text);
-    let set = header.as_ref().map(external_trace::Header::set).unwrap_or_default();
+    let set = header.as_ref().map_or_default(external_trace::Header::set);
     let named = header.and_then(|header| header.model);
     let model = named.as_deref().or_else(|| registry.format_of(text));
     model.map(|model| registry.find(model)?.case(None, &set, None)).transpose()

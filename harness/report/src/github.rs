@@ -115,7 +115,7 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
         for property in violated {
             let told = BehaviourView::new(report, check, property, "");
             let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
-            let message = format!("{} ({}) is violated.\n{told}", &property.name, property.kind);
+            let message = format!("{} ({}) is violated.\n{told}", property.name, property.kind);
             let severity = Severity::of_property(property);
             let place = property.stated.as_ref().map(|place| (&*place.file, place.line));
             add(severity, place, format!("violated: {title}"), message);

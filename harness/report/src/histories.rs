@@ -195,7 +195,7 @@ impl HistoryReport {
     }
 
     fn lead(&self) -> String {
-        Finding::of_run(&self.run).map(|finding| finding.message).unwrap_or_default()
+        Finding::of_run(&self.run).map_or_default(|finding| finding.message)
     }
 }
 

@@ -95,9 +95,9 @@ pub fn next_steps(file: &Path) -> String {
 /// Returns the command that repeats the running test with a setting such as `PROOFMARK_SEED=7`.
 pub fn command(setting: &str) -> String {
     // Cargo passes both on to the test. Without the flags, the replay could lack `tokio_unstable`.
-    let flags = env::var("RUSTFLAGS").map(|flags| format!("RUSTFLAGS={} ", quote(&flags))).unwrap_or_default();
-    let package = env::var("CARGO_PKG_NAME").map(|package| format!(" -p {package}")).unwrap_or_default();
-    let filter = test().map(|test| format!(" -- --exact {test} --nocapture")).unwrap_or_default();
+    let flags = env::var("RUSTFLAGS").map_or_default(|flags| format!("RUSTFLAGS={} ", quote(&flags)));
+    let package = env::var("CARGO_PKG_NAME").map_or_default(|package| format!(" -p {package}"));
+    let filter = test().map_or_default(|test| format!(" -- --exact {test} --nocapture"));
     format!("{flags}{setting} cargo test{package}{filter}")
 }
 

@@ -354,7 +354,7 @@ fn plant_in_guards(
     let width = guards.iter().map(|guard| guard.len() + "tightened-".len()).max().unwrap_or(0);
     let title = format!("mutated guards in the model {}", system.links.model());
     heading(session, shown, &title, width, &all.map(Link::name));
-    let own = plan.registry.find(system.links.model()).map(|row| row.mutants.as_slice()).unwrap_or_default();
+    let own = plan.registry.find(system.links.model()).map_or_default(|row| row.mutants.as_slice());
     let mut code = exit::OK;
     for wrong in [GuardMutation::Loosened, GuardMutation::Tightened] {
         let links = match plan.effort {

@@ -172,7 +172,6 @@
 //! - `crash-points` needs Linux with glibc, and includes `sim`.
 //! - `scheduler` needs Linux with glibc, a C compiler and an instrumented build. It, `loom` and `shuttle` each include
 //!   `threads`, which alone offers only real threads.
-//! - `explorer` needs Rust 1.95. The others need Rust 1.88.
 //! - `mimalloc` makes that allocator the global one, and needs a C compiler. It speeds up models whose states have maps
 //!   or vectors. A program can have only one global allocator.
 //!

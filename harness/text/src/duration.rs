@@ -48,7 +48,7 @@ fn terms(mut text: &str) -> impl Iterator<Item = &str> {
 
 const DURATION_FORM: &str = "write a time with its unit, such as 90s or 1h30m";
 /// A million years. Adding much more to the current time would overflow.
-const LONGEST: Duration = Duration::from_secs(1_000_000 * 8_766 * 3_600);
+const LONGEST: Duration = Duration::from_hours(1_000_000 * 8_766);
 
 #[cfg(test)]
 mod tests;

@@ -158,7 +158,7 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
             }
         }
         Err(mut failure) => {
-            let history = exploration.current.take().map(|log| log.history()).unwrap_or_default();
+            let history = exploration.current.take().map_or_default(|log| log.history());
             failure.evidence.part_of_output = Some(exploration.earlier_executions + exploration.executions);
             exploration.failure = Some((failure, history));
         }

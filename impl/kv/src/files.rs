@@ -72,7 +72,7 @@ async fn until_signal<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
             result = work => return result,
             signal = signals.next() => signal,
         };
-        die_by(signal);
+        let _ = die_by(signal);
         Err(Failure(Exit::Io, "the snapshot was interrupted".to_owned()))
     }
     #[cfg(not(unix))]

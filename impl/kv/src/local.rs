@@ -121,7 +121,7 @@ impl Cluster<'_> {
             command.env_remove(variable);
         }
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).kill_on_drop(true).spawn()?;
-        let http = self.http.get(&id).map(|address| format!(", {}", url(*address))).unwrap_or_default();
+        let http = self.http.get(&id).map_or_default(|address| format!(", {}", url(*address)));
         let (address, process) = (&self.peers[&id], child.id().unwrap_or(0));
         let line = format!("node {id}: {address}{http}, process {process}, log {}\n", path.display());
         self.inputs.push(child.stdin.take());
@@ -130,7 +130,7 @@ impl Cluster<'_> {
     }
 
     fn arguments(&self, id: NodeId) -> Vec<OsString> {
-        let http = self.http.get(&id).map(|address| format!(" --http {address}")).unwrap_or_default();
+        let http = self.http.get(&id).map_or_default(|address| format!(" --http {address}"));
         let words = format!("serve --id {id} --peers {}{http} --data-dir", peer_list(&self.peers));
         let own = words.split(' ').map(OsString::from).chain([self.settings.data_dir().into()]);
         let omitted = ["cluster", "port", "http", "data-dir", "restore", "bump-revision", "mark-compacted"];

@@ -11,6 +11,7 @@ pub use crate::{if_mutants, mutate};
 
 use crate::replicated::StateMachine;
 use serde::Serialize;
+use std::convert::Infallible;
 
 /// Collects the types of a state machine's versions.
 pub trait VersionList {
@@ -39,9 +40,22 @@ macro_rules! if_mutants {
     ($($items:tt)*) => {};
 }
 
+/// The error of reading a value in postcard's format from bytes.
+pub type Undecodable = postcard::DeserializerError<postcard::UnexpectedEnd, Infallible>;
+
+/// Returns whether the bytes have ended before the value.
+pub fn ends_early(error: &Undecodable) -> bool {
+    matches!(error, Undecodable::Decode(postcard::DecodeError::Pop(_)))
+}
+
+/// Describes the error as a clause. postcard itself prints only the name of a variant.
+pub fn cause(error: &Undecodable) -> &'static str {
+    if ends_early(error) { "its bytes end too early" } else { "it has a value that its type does not allow" }
+}
+
 /// Returns the size of a value in postcard's format. One that postcard cannot encode counts with its size in memory.
 pub fn size<T: Serialize>(value: &T) -> u64 {
-    postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default()).unwrap_or(size_of::<T>()) as u64
+    postcard::serialized_size(value).unwrap_or(size_of::<T>()) as u64
 }
 
 /// The greatest term, ballot, index or version from a peer with which a core computes. No cluster counts that far, and

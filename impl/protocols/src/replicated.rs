@@ -26,12 +26,13 @@ pub(crate) use sizes::Sizes;
 pub(crate) use storage::{Commit, Deferred, SnapshotStorage};
 pub(crate) use suffix::Suffix;
 
+use crate::internal::Undecodable;
 use proofmark_core::{Core, Effects, NodeId, Part, Time, Wait};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A list that holds a single item without an allocation. Make one with `[item].into()`, `vec.into()` or `collect()`.
-pub type Batch<T> = smallvec::SmallVec<[T; 1]>;
+pub type Batch<T> = smallvec::SmallVec<T, 1>;
 
 /// A node of a replicated log: it appends commands to a log that is the same on all nodes.
 pub trait ReplicatedLog<C: Part>: Core<Request = Request<C>, Reply = Reply<C>> {
@@ -248,12 +249,12 @@ pub trait StateMachine: Part {
     /// Appends the state, without its version, to a buffer.
     #[doc(hidden)]
     fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
-        postcard::to_extend(self, buffer).expect("a state machine can be serialised")
+        postcard::serialize_with_flavor(self, buffer).expect("a state machine can be serialised")
     }
 
     /// Reads a state of one of its versions, and also returns the bytes after it.
     #[doc(hidden)]
-    fn decode_state(version: u32, bytes: &[u8]) -> postcard::Result<(Self, &[u8])> {
+    fn decode_state(version: u32, bytes: &[u8]) -> Result<(Self, &[u8]), Undecodable> {
         let _ = version;
         postcard::take_from_bytes(bytes)
     }

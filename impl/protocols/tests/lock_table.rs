@@ -412,6 +412,7 @@ fn a_waker_that_panics_harms_nobody_else() {
 #[test]
 fn a_waker_that_is_replaced_may_release_what_is_waited_for() {
     struct Task<T>(T);
+    #[expect(clippy::manual_noop_waker, reason = "the test needs a waker that owns a value")]
     impl<T: Send + Sync + 'static> Wake for Task<T> {
         fn wake(self: Arc<Self>) {}
     }

@@ -17,6 +17,7 @@ use super::{Bug, OpenError, Options};
 use crate::two_phase::resources::{Config, Record, ResourceCoordinator};
 use crate::wal;
 use proofmark_core::{Core, Log, MemoryLog, NodeId, Wait};
+use proofmark_protocols::internal::cause;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
@@ -183,14 +184,14 @@ impl DecisionLog {
 
 impl Contents {
     fn add(&mut self, bytes: &[u8]) -> Result<(), String> {
-        let entry: postcard::Result<Entry<Catalog, Vec<Record>>> = match bytes.strip_prefix(MAGIC) {
+        let entry: Result<Entry<Catalog, Vec<Record>>, _> = match bytes.strip_prefix(MAGIC) {
             Some([1, entry @ ..]) => {
                 postcard::from_bytes(entry).map(|(catalog, records)| Entry { catalog, records, is_last: false })
             }
             Some([VERSION, entry @ ..]) => postcard::from_bytes(entry),
             _ => return Err("an entry has an unknown header".to_owned()),
         };
-        let entry = entry.map_err(|error| format!("an entry cannot be decoded ({error})"))?;
+        let entry = entry.map_err(|error| format!("an entry cannot be decoded: {}", cause(&error)))?;
 
         self.catalog = entry.catalog.or(self.catalog.take());
         self.records.extend(entry.records);
@@ -226,7 +227,7 @@ fn core_config(resources: &[NodeId], options: &Options) -> Config {
 
 fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool) -> Vec<u8> {
     let header = [MAGIC, &[VERSION]].concat();
-    postcard::to_extend(&Entry { catalog, records, is_last }, header).expect("an entry can be encoded")
+    postcard::serialize_with_flavor(&Entry { catalog, records, is_last }, header).expect("an entry can be encoded")
 }
 
 /// Returns the reason why the files may be a copy, if there is one.

@@ -20,7 +20,7 @@ impl Certificate {
     /// Returns its DNS names, in lower case.
     pub fn names(&self) -> Vec<String> {
         let parsed = EndEntityCert::try_from(&self.0[0]);
-        parsed.map(|parsed| parsed.valid_dns_names().map(str::to_ascii_lowercase).collect()).unwrap_or_default()
+        parsed.map_or_default(|parsed| parsed.valid_dns_names().map(str::to_ascii_lowercase).collect())
     }
 
     /// Returns the time at which the first certificate of the chain to expire does so.

@@ -6,6 +6,7 @@ use super::{ClusterId, Tls, UNNAMED_PROTOCOL};
 use crate::replicated::Schema;
 use bytes::BytesMut;
 use proofmark_core::NodeId;
+use proofmark_protocols::internal::cause;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
@@ -191,7 +192,7 @@ async fn read_frame(reader: &mut Reader) -> io::Result<BytesMut> {
 }
 
 fn take<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
-    postcard::take_from_bytes(bytes).map_err(|error| invalid(format!("malformed handshake: {error}")))
+    postcard::take_from_bytes(bytes).map_err(|error| invalid(format!("malformed handshake: {}", cause(&error))))
 }
 
 /// The name appears in logs and on terminals.

@@ -4,6 +4,7 @@ use super::wire::{decode, encode};
 use super::{Error, RoleUse, UNNAMED_PROTOCOL, roles, rollback};
 use crate::wal::{self, Acceptance, SideFile, SnapshotWriter, Verified, Wal};
 use proofmark_core::{NodeId, Part};
+use proofmark_protocols::internal::cause;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -284,8 +285,32 @@ pub(super) fn write_checkpoint<R: Part>(
     let header = encode_header(identity);
     file.write_from(&|out| {
         out.write_all(&header)?;
-        postcard::to_io(records, out).map(drop).map_err(io::Error::other)
+        postcard::serialize_with_flavor(records, Streamed(out)).map_err(|error| match error {
+            postcard::SerializerError::PushError(error) => error,
+            other => io::Error::other(other),
+        })
     })
+}
+
+/// Lets postcard write to a file.
+struct Streamed<'a>(&'a mut dyn io::Write);
+
+impl postcard::ser_flavors::Flavor for Streamed<'_> {
+    type Output = ();
+    type PushError = io::Error;
+    type FinalizeError = io::Error;
+
+    fn try_push(&mut self, byte: u8) -> io::Result<()> {
+        self.0.write_all(&[byte])
+    }
+
+    fn try_extend(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_all(bytes)
+    }
+
+    fn finalize(self) -> io::Result<()> {
+        self.0.flush()
+    }
 }
 
 /// Returns the start of a checkpoint. That of Raft has no name of a protocol.
@@ -302,7 +327,7 @@ fn encode_header(Identity { cluster, node, founders, protocol }: &Identity) -> V
 
 /// Returns the identity in a checkpoint, and the bytes after it.
 fn decode_header(checkpoint: &[u8]) -> Result<(Identity, &[u8]), String> {
-    let foreign = |error| format!("the checkpoint is of another service: {error}");
+    let foreign = |error| format!("the checkpoint is of another service: {}", cause(&error));
     let (protocol, rest) = match postcard::take_from_bytes(checkpoint).map_err(foreign)? {
         (WITHOUT_PROTOCOL, rest) => (UNNAMED_PROTOCOL.to_owned(), rest),
         (WITH_PROTOCOL, rest) => postcard::take_from_bytes(rest).map_err(foreign)?,

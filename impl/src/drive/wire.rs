@@ -4,6 +4,7 @@ use super::Tls;
 use super::host::{self, Stream};
 use crate::replicated::Schema;
 use bytes::BytesMut;
+use proofmark_protocols::internal::cause;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use socket2::{SockRef, TcpKeepalive};
@@ -198,14 +199,14 @@ pub(super) async fn in_time<T>(problem: &str, work: impl Future<Output = io::Res
 
 /// Appends a value to a buffer.
 pub(super) fn encode(value: &impl Serialize, buffer: &mut Vec<u8>) {
-    postcard::to_io(value, buffer).expect("postcard can write records, messages and answers");
+    postcard::to_extend(value, buffer).expect("postcard can write records, messages and answers");
 }
 
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
         Ok(_) => Err(invalid("malformed frame: bytes follow its value")),
-        Err(error) => Err(invalid(format!("malformed frame: {error}"))),
+        Err(error) => Err(invalid(format!("malformed frame: {}", cause(&error)))),
     }
 }
 

@@ -76,7 +76,7 @@ impl Roles {
     /// Returns the permissions of a connection with this certificate, which must have been verified.
     #[doc(hidden)]
     pub fn permissions(&self, certificate: Option<&Certificate>) -> Permissions {
-        self.of_names(certificate.map(Certificate::names).unwrap_or_default())
+        self.of_names(certificate.map_or_default(Certificate::names))
     }
 
     fn of_names(&self, mut names: Vec<String>) -> Permissions {

@@ -366,7 +366,7 @@ mod tests {
             let (mut rng, mut store, now) = (Rng::with_seed(seed), store(keys), Time::default());
             let contents =
                 (MAGIC, 3_u8, store.changes, &store.keys, &store.leases, store.locks().save(), Trailer::default());
-            let mut expected = postcard::to_allocvec(&contents).unwrap();
+            let mut expected = postcard::to_vec(&contents).unwrap();
             expected.extend(crc32fast::hash(&expected).to_le_bytes());
 
             let (mut downloads, mut file) = (Downloads { part_bytes, ..Downloads::default() }, Vec::new());
@@ -438,10 +438,10 @@ mod tests {
 
     #[test]
     fn a_file_whose_revision_would_overflow_is_refused() {
-        let of_one_group = postcard::to_allocvec(&(MAGIC, VERSION_WITHOUT_LOCKS, u64::MAX, [0_u8; 5])).unwrap();
+        let of_one_group = postcard::to_vec(&(MAGIC, VERSION_WITHOUT_LOCKS, u64::MAX, [0_u8; 5])).unwrap();
         let totals = (u64::MAX.to_le_bytes(), 0_u64.to_le_bytes());
         let of_one_shard =
-            postcard::to_allocvec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1], u64::MAX, [0_u8; 2], totals)).unwrap();
+            postcard::to_vec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1], u64::MAX, [0_u8; 2], totals)).unwrap();
         for mut file in [of_one_group, of_one_shard] {
             file.extend(crc32fast::hash(&file).to_le_bytes());
             assert_eq!(Backup::read(&file).unwrap_err(), DAMAGED);

@@ -100,7 +100,7 @@ impl Leases {
 
     /// Returns the keys of a lease. One that does not exist has none.
     pub(super) fn keys(&self, id: u64) -> Keys {
-        self.by_id.get(&id).map(|lease| self.current(lease).keys).unwrap_or_default()
+        self.by_id.get(&id).map_or_default(|lease| self.current(lease).keys)
     }
 
     pub(super) fn ids(&self) -> Result<Vec<u64>, Rejection> {

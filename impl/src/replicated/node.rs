@@ -8,6 +8,7 @@ use super::{
     Server, Service, StateMachine, Status, Task, VersionList, nested,
 };
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
+use proofmark_protocols::internal::Undecodable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::identity;
@@ -370,10 +371,12 @@ impl<S: StateMachine> StateMachine for State<S> {
 
     fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
         let Self { version, members, machine } = self;
-        machine.encode_state(postcard::to_extend(&(version, members), buffer).expect("members can be serialised"))
+        machine.encode_state(
+            postcard::serialize_with_flavor(&(version, members), buffer).expect("members can be serialised"),
+        )
     }
 
-    fn decode_state(machine_version: u32, bytes: &[u8]) -> postcard::Result<(Self, &[u8])> {
+    fn decode_state(machine_version: u32, bytes: &[u8]) -> Result<(Self, &[u8]), Undecodable> {
         let ((version, members), rest) = postcard::take_from_bytes(bytes)?;
         let (machine, rest) = S::decode_state(machine_version, rest)?;
         Ok((Self { version, members, machine }, rest))
@@ -441,7 +444,7 @@ mod tests {
         for command in &commands {
             state.apply(command);
         }
-        assert_eq!(postcard::to_allocvec(&commands).unwrap(), b"\x00\x07\x01\x00\x01\x04\x03a:1\x01\x00");
+        assert_eq!(postcard::to_vec(&commands).unwrap(), b"\x00\x07\x01\x00\x01\x04\x03a:1\x01\x00");
         assert_eq!(state.encode_state(Vec::new()), b"\x01\x01\x04\x03a:1\x01\x00\x07");
     }
 }

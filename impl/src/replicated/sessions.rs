@@ -5,6 +5,7 @@
 //! number. The state machine then returns the answer that it gave before.
 
 use super::{StateMachine, VersionList, size};
+use proofmark_protocols::internal::Undecodable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -217,10 +218,10 @@ impl<S: StateMachine> StateMachine for Sessions<S> {
     fn encode_state(&self, buffer: Vec<u8>) -> Vec<u8> {
         let Self { machine, open, by_use, applied, bytes } = self;
         let sessions = (open, by_use, applied, bytes);
-        postcard::to_extend(&sessions, machine.encode_state(buffer)).expect("outputs can be serialised")
+        postcard::serialize_with_flavor(&sessions, machine.encode_state(buffer)).expect("outputs can be serialised")
     }
 
-    fn decode_state(version: u32, state: &[u8]) -> postcard::Result<(Self, &[u8])> {
+    fn decode_state(version: u32, state: &[u8]) -> Result<(Self, &[u8]), Undecodable> {
         let (machine, rest) = S::decode_state(version, state)?;
         let ((open, by_use, applied, bytes), rest) = postcard::take_from_bytes(rest)?;
         Ok((Self { machine, open, by_use, applied, bytes }, rest))

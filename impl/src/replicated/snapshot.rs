@@ -2,6 +2,7 @@
 //! and its version.
 
 use super::{Bytes, StateMachine, size};
+use proofmark_protocols::internal::cause;
 
 /// Encodes a state machine. Its size is found first, since a buffer that grows takes up to three times the memory.
 pub(crate) fn encode_snapshot<S: StateMachine>(machine: &S) -> Bytes {
@@ -26,7 +27,8 @@ pub(super) fn decode<S: StateMachine>(snapshot: &[u8]) -> Result<(S, &[u8]), Str
     if !(1..=S::LATEST_VERSION).contains(&version) {
         return Err(format!("the snapshot has version {version} of the state machine, which this program lacks"));
     }
-    S::decode_state(version, state).map_err(|error| format!("the snapshot is not of this state machine: {error}"))
+    S::decode_state(version, state)
+        .map_err(|error| format!("the snapshot is not of this state machine: {}", cause(&error)))
 }
 
 /// These bytes are no valid length, tag or integer of 16 to 64 bits, so a release without versions fails to read them.

@@ -1,6 +1,7 @@
 //! Versions of a state machine, and the migration from one to the next.
 
 use super::{StateMachine, VersionList};
+use proofmark_protocols::internal::Undecodable;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -113,7 +114,7 @@ where
         }
     }
 
-    fn decode_state(version: u32, bytes: &[u8]) -> postcard::Result<(Self, &[u8])> {
+    fn decode_state(version: u32, bytes: &[u8]) -> Result<(Self, &[u8]), Undecodable> {
         if version == 1 {
             Old::decode_state(1, bytes).map(|(old, rest)| (Self::Old(old), rest))
         } else {
@@ -133,7 +134,7 @@ pub(super) fn migration_by<S: StateMachine>(machine: &S, command: &S::Command) -
 
 /// Returns a command as a server of the old version reads it from the log, unless that cannot read it.
 fn convert<Old: DeserializeOwned>(command: &impl Serialize) -> Option<Old> {
-    let bytes = postcard::to_allocvec(command).expect("a command can be serialised");
+    let bytes = postcard::to_vec(command).expect("a command can be serialised");
     match postcard::take_from_bytes(&bytes) {
         Ok((old, [])) => Some(old),
         _ => None,

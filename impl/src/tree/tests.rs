@@ -33,8 +33,8 @@ fn a_tree_and_its_clones_behave_like_a_btree_map() {
         }
         let hasher = BuildHasherDefault::<DefaultHasher>::default();
         assert_eq!(hasher.hash_one(&tree), hasher.hash_one(&model));
-        let bytes = postcard::to_allocvec(&model).unwrap();
-        assert_eq!(postcard::to_allocvec(&tree).unwrap(), bytes);
+        let bytes = postcard::to_vec(&model).unwrap();
+        assert_eq!(postcard::to_vec(&tree).unwrap(), bytes);
         assert_eq!(postcard::from_bytes(&bytes), Ok(tree));
     }
 }

@@ -18,7 +18,7 @@ pub enum Error {
         path: PathBuf,
     },
     /// An operation of the file system failed. The log is poisoned: every later call returns the first such error.
-    #[error("cannot {operation} {path}{}: {cause}", .offset.map(|at| format!(" at offset {at}")).unwrap_or_default())]
+    #[error("cannot {operation} {path}{}: {cause}", .offset.map_or_default(|at| format!(" at offset {at}")))]
     Io {
         /// Name of the operation.
         operation: &'static str,

@@ -130,7 +130,7 @@ fn run<C: Core>(config: impl Fn(NodeId, &mut Rng) -> C::Config, request: impl Fn
 
 /// Replaces a byte of a message by a similar, a small or, rarely, a huge number. Returns `None` if it does not decode.
 fn corrupt<M: Part>(message: &M, random: &mut Rng) -> Option<M> {
-    let mut bytes = postcard::to_allocvec(message).unwrap();
+    let mut bytes = postcard::to_vec(message).unwrap();
     let place = random.usize(..bytes.len());
     let number = match random.u8(..32) {
         0 => u64::MAX,
@@ -138,7 +138,7 @@ fn corrupt<M: Part>(message: &M, random: &mut Rng) -> Option<M> {
         2..12 => random.u64(..12),
         _ => (u64::from(bytes[place]) + random.u64(..5)).saturating_sub(2),
     };
-    bytes.splice(place..=place, postcard::to_allocvec(&number).unwrap());
+    bytes.splice(place..=place, postcard::to_vec(&number).unwrap());
     postcard::from_bytes(&bytes).ok()
 }
 

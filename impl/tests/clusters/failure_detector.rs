@@ -224,7 +224,7 @@ fn messages_keep_their_bytes() {
     let rumour = |claim| Rumour { about: NodeId(7), incarnation: 8, claim };
     let rumours = [Claim::Alive, Claim::Suspect(NodeId(9)), Claim::Dead].map(rumour).into();
     assert_eq!(
-        postcard::to_allocvec(&(kinds, Message { kind: Kind::Sync, rumours })).unwrap(),
+        postcard::to_vec(&(kinds, Message { kind: Kind::Sync, rumours })).unwrap(),
         [0, 1, 2, 3, 0, 1, 1, 2, 3, 1, 2, 1, 2, 3, 1, 0, 3, 1, 2, 3, 4, 5, 3, 7, 8, 0, 7, 8, 1, 9, 7, 8, 2]
     );
 }

@@ -380,7 +380,7 @@ fn records_keep_their_bytes() {
     let message = Message::Request { key: "k".into(), ticket, view: 0, command: 2 };
     let _ = shard.step(Time::default(), Input::Receive { from: NodeId(6), message });
     let (view, role, entry) = ([0, 1, 5], [1, 0, 2, 0, 0, 0], [2, 0, 1, b'k', 1, 2, 0, 0, 1, 6, 7, 8, 0, 2]);
-    assert_eq!(postcard::to_allocvec(&shard.checkpoint()).unwrap(), [&[3][..], &view, &role, &entry].concat());
+    assert_eq!(postcard::to_vec(&shard.checkpoint()).unwrap(), [&[3][..], &view, &role, &entry].concat());
 }
 
 /// Arcs are part of the stored data. The ring has golden vectors for the hash.

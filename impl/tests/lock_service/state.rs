@@ -128,7 +128,7 @@ proptest! {
         let mut locks = Locks::default();
         for command in &commands {
             let response = locks.apply(command);
-            let mut copy: Locks = postcard::from_bytes(&postcard::to_allocvec(&locks).unwrap()).unwrap();
+            let mut copy: Locks = postcard::from_bytes(&postcard::to_vec(&locks).unwrap()).unwrap();
             if let Command::Client(Request::Acquire(..) | Request::Release(_) | Request::Write { .. }) = command {
                 prop_assert_eq!(copy.apply(command), response);
             }

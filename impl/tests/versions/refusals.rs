@@ -21,7 +21,7 @@ async fn a_directory_refuses_reordered_commands_and_keeps_its_data() {
     let change =
         "`Command` is an enum with the variants (Put, Get) here, but an enum with the variants (Get, Put) there";
     assert!(refusal.contains(change) && refusal.contains("`replicated::Upgrade`"), "{refusal}");
-    assert!(read_data(&hosts[0]) == before);
+    assert_eq!(read_data(&hosts[0]), before);
 
     hosts[0].start::<OnRaft, v1::Map>().await.unwrap();
     assert_eq!(call(&hosts, v1::Command::Get("colour".into())).await.as_deref(), Some("green"));
@@ -93,7 +93,7 @@ fn read_data(host: &Host) -> Vec<Vec<u8>> {
 /// Returns a node's answer to a handshake.
 async fn welcome_of(host: &Host) -> Vec<u8> {
     let mut stream = TcpStream::connect(&host.address).await.unwrap();
-    write_frame(&mut stream, &postcard::to_allocvec(&Hello::new(None, None)).unwrap()).await;
+    write_frame(&mut stream, &postcard::to_vec(&Hello::new(None, None)).unwrap()).await;
     read_frame(&mut stream).await.unwrap()
 }
 

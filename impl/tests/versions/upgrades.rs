@@ -50,7 +50,7 @@ fn the_state_has_its_old_bytes_until_the_migration() {
     new.apply(&SessionCommand::Open { most: 1 });
     old.apply(&SessionCommand::Apply { session: 1, number: 7, command: v1::Command::Put("a".into(), "b".into()) });
     new.apply(&SessionCommand::Apply { session: 1, number: 7, command: v2::Command::Put("a".into(), "b".into()) });
-    assert_eq!(new.encode_state(Vec::new()), postcard::to_allocvec(&old).unwrap());
+    assert_eq!(new.encode_state(Vec::new()), postcard::to_vec(&old).unwrap());
 }
 
 async fn upgrade_node_by_node<P: Protocol>() {

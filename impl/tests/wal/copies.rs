@@ -75,7 +75,7 @@ fn an_accepted_copy_replaces_its_original_unless_that_proves_it_old() {
 
     let before = [&original, &copy, &backup].map(|directory| contents(directory));
     assert!(matches!(accept(&backup), Err(Error::BehindOriginal { original: found, .. }) if found == original));
-    assert!([&original, &copy, &backup].map(|directory| contents(directory)) == before);
+    assert_eq!([&original, &copy, &backup].map(|directory| contents(directory)), before);
     let running = Wal::open(&original, options(Disk, 4096)).unwrap();
     assert!(matches!(accept(&copy), Err(Error::Locked { path }) if path == original));
     drop(running);

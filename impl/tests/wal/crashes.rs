@@ -74,7 +74,7 @@ impl List {
                     continue;
                 }
                 Call::Sync => wal.sync()?,
-                Call::Snapshot => wal.begin_snapshot()?.write(&postcard::to_allocvec(&self.frames).unwrap())?,
+                Call::Snapshot => wal.begin_snapshot()?.write(&postcard::to_vec(&self.frames).unwrap())?,
             }
             self.acknowledged = self.frames.len();
         }

@@ -28,7 +28,7 @@ fn grants(m: &LockTable, before: &State, after: &State) -> Vec<Message> {
 /// and then the table says so again.
 fn grant(m: &LockTable, s: &State, o: usize) -> Option<Message> {
     let key = s.grant.get(o)?.key;
-    let mode = s.mode(o, key).map(|mode| format!(" in {}", mode.name())).unwrap_or_default();
+    let mode = s.mode(o, key).map_or_default(|mode| format!(" in {}", mode.name()));
     let sequencer = s.sequencer.get(place(o, key)).map(|sequencer| format!(", sequencer {sequencer}"));
     let text = format!("key {key} is granted{mode}{}", sequencer.unwrap_or_default());
     Some(Message { from: m.owners, to: Some(o), text })

@@ -42,7 +42,7 @@ impl Waiters {
     /// Returns the number of waiters.
     #[inline]
     pub const fn len(self) -> usize {
-        ((u32::BITS - (self.0 & !FLAGS).leading_zeros()).div_ceil(BITS)) as usize
+        ((self.0 & !FLAGS).bit_width().div_ceil(BITS)) as usize
     }
 
     /// Returns the owner's position from the front; `None` if it does not wait here.

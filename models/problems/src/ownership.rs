@@ -128,8 +128,8 @@ impl Model for Ownership {
         let choices = self.nodes + 1;
         let given = |mut number: usize| {
             let mut initial = State::default();
-            for key in 0..self.keys {
-                initial.serving[key] = (0..self.nodes).filter(|&node| node + 1 == number % choices).collect();
+            for serving in &mut initial.serving[..self.keys] {
+                *serving = (0..self.nodes).filter(|&node| node + 1 == number % choices).collect();
                 number /= choices;
             }
             initial

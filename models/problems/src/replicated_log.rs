@@ -101,7 +101,7 @@ impl Prefix {
     /// Returns the number of values.
     #[inline]
     pub const fn len(&self) -> usize {
-        (u64::BITS - self.places.leading_zeros()).div_ceil(u8::BITS) as usize
+        self.places.bit_width().div_ceil(u8::BITS) as usize
     }
 
     /// Returns whether the sequence is empty.

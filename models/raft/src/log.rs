@@ -91,7 +91,7 @@ impl Log {
     /// The index of the last entry, 0 of an empty log.
     #[inline]
     pub const fn last_index(self) -> u8 {
-        (u64::BITS - self.0.leading_zeros()).div_ceil(u8::BITS) as u8
+        self.0.bit_width().div_ceil(u8::BITS) as u8
     }
 
     /// The term of the last entry.

@@ -211,7 +211,7 @@ impl Message {
     /// Returns the number of entries.
     #[inline]
     pub const fn count(self) -> u8 {
-        (u64::BITS - self.get(ENTRIES).leading_zeros()).div_ceil(u8::BITS) as u8
+        self.get(ENTRIES).bit_width().div_ceil(u8::BITS) as u8
     }
 
     #[inline]

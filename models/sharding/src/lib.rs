@@ -524,9 +524,9 @@ impl Model for Sharding {
     fn init_states(&self) -> Vec<State> {
         let mut initial = State::default();
         let mut map = 0;
-        for arc in 0..self.arcs {
+        for (arc, roles) in initial.roles[..self.arcs].iter_mut().enumerate() {
             map |= arc << (2 * arc);
-            initial.roles[arc][arc].phase = Phase::Serving;
+            roles[arc].phase = Phase::Serving;
         }
         initial.published[0] = 1 << map;
         vec![initial]

@@ -15,8 +15,8 @@ pub(super) fn of(m: &Sharding, s: &State) -> Picture {
     }
 
     let routers = picture.process(ROUTERS);
-    for router in 0..m.routers {
-        routers.value(&format!("router {router}"), &format_args!("view {}", s.routers[router]));
+    for (router, view) in s.routers[..m.routers].iter().enumerate() {
+        routers.value(&format!("router {router}"), &format_args!("view {view}"));
     }
     if m.writes > 0 {
         routers.value("acknowledged", &listed("write", &mut s.acknowledged.iter()));

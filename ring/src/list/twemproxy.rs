@@ -69,7 +69,7 @@ pub(super) fn read(text: &str, wanted: Option<&str>, out: &mut Collector) -> Res
         }
     }
 
-    for pair in children.chunks_exact(2).filter(|pair| pair[1] != *servers) {
+    for pair in children.as_chunks::<2>().0.iter().filter(|pair| pair[1] != *servers) {
         let items = match &document.nodes[pair[1]] {
             Node { value: Value::Sequence(items), .. } => items,
             // YAML joins the lines of a list without dashes into one scalar.
@@ -188,7 +188,8 @@ impl Document {
     fn sequence(&mut self, items: Vec<usize>) -> Value {
         for &item in &items {
             if let Value::Mapping { children, servers: Some(_) } = &self.nodes[item].value {
-                let name = children.chunks_exact(2).take(MAX_PER_ALIAS).find(|pair| self.text(pair[0]) == "name");
+                let name =
+                    children.as_chunks::<2>().0.iter().take(MAX_PER_ALIAS).find(|pair| self.text(pair[0]) == "name");
                 let name = name.map_or("", |pair| self.text(pair[1]));
                 self.add_pool(short(name), self.nodes[item].line, item);
             }
@@ -198,7 +199,7 @@ impl Document {
 
     fn mapping(&mut self, children: Vec<usize>) -> Result<Value, ParseError> {
         let (mut own, mut merged) = (None, None);
-        for pair in children.chunks_exact(2) {
+        for pair in children.as_chunks::<2>().0 {
             let (key, line, value) = (self.text(pair[0]), self.nodes[pair[0]].line, pair[1]);
             if key == "<<" {
                 let sources =

@@ -55,7 +55,7 @@ pub(super) fn servers(line: &str) -> impl Iterator<Item = (&str, Result<Entry, S
         let fields: Vec<_> = std::iter::from_fn(|| words.next_if(|word| !starts_server(word))).collect();
         let entry = parse(url).and_then(|parsed| {
             let Some(Url { address, weight }) = parsed else { return Ok(LINK) };
-            let weight = weight.map(|weight| format!("weight={weight}")).unwrap_or_default();
+            let weight = weight.map_or_default(|weight| format!("weight={weight}"));
             let fields = fields.iter().flat_map(|field| [" \"", field, "\""]).collect::<String>();
             // A field may be the rest of a password in the query.
             entry::plain(&format!("{address}{fields} {weight}"), true).map_err(|_| FIELDS.to_owned())

@@ -78,7 +78,7 @@ fn kill(bug: Bug, fault: FaultKind, property: &'static str) {
 }
 
 fn simulation(protocol: Protocol, mutant: Option<(Bugs, &'static str)>, sizes: &'static [u16]) -> Simulation {
-    let planted = mutant.map(|(bugs, _)| bugs).unwrap_or_default();
+    let planted = mutant.map_or_default(|(bugs, _)| bugs);
     let simulation = Simulation::new(move |cluster| {
         EVIDENCE.set(mutant.map(|(_, property)| property));
         host::install(cluster.seed(), if mutant.is_some() { &[SLOW_DISK] } else { &[FAST_DISK, FAST_DISK, SLOW_DISK] });

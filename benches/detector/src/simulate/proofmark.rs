@@ -50,7 +50,7 @@ impl Node {
                 core::Output::Send { to, message } => {
                     // As in foca's header, the sender is part of the packet.
                     let packet = (self.detector.id(), &message);
-                    let bytes = postcard::experimental::serialized_size(&packet).expect("a message can be encoded");
+                    let bytes = postcard::serialized_size(&packet).expect("a message can be encoded");
                     out.push(Output::Send { to: to.0, message, bytes });
                 }
                 core::Output::Arm { timer, wait } => {

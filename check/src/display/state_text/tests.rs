@@ -177,7 +177,7 @@ proptest! {
         let text = format!("{shape:#?}");
         let read = Tree::read(&text);
         prop_assert!(read.is_some(), "{text}");
-        let written = read.map(|tree| tree.to_string()).unwrap_or_default();
+        let written = read.map_or_default(|tree| tree.to_string());
         prop_assert_eq!(characters(&written), characters(&format!("{shape:?}")), "{}", written);
     }
 

@@ -15,7 +15,7 @@ pub fn message_of(payload: &(dyn Any + Send)) -> &str {
 
 /// Returns the file, line and column of a panic.
 pub fn place_of(panic: &PanicHookInfo<'_>) -> String {
-    panic.location().map(ToString::to_string).unwrap_or_default()
+    panic.location().map_or_default(ToString::to_string)
 }
 
 /// Returns the message of a panic, with its place in parentheses.

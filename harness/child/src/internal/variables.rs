@@ -103,7 +103,7 @@ fn locate(file: &Path, shell_directory: Option<OsString>) -> PathBuf {
 }
 
 const TIME_ADVICE: &str = "set it to a time above 0 and up to a year, with its unit, such as 90s, 5m or 1h30m";
-const MAX_TIME: Duration = Duration::from_secs(366 * 86_400);
+const MAX_TIME: Duration = Duration::from_hours(366 * 24);
 
 #[cfg(test)]
 mod tests {

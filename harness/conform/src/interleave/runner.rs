@@ -209,7 +209,7 @@ impl Runner {
             why,
             seconds: started.elapsed().as_secs_f64(),
         };
-        Ok(Some((result, report.map(|report| report.called).unwrap_or_default())))
+        Ok(Some((result, report.map_or_default(|report| report.called))))
     }
 
     /// Runs a case up to the selected history, and returns that history.

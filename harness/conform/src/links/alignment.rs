@@ -72,5 +72,5 @@ fn event<S: Linked>(line: &LineOf<S::Mapping>) -> AlignedEvent {
 
 fn fields<S: Linked>(line: &LineOf<S::Mapping>, instance: &str) -> BTreeMap<String, Value> {
     let of = line.instances.iter().find(|of| of.instance.to_string() == instance);
-    of.map(|of| of.fields.clone()).unwrap_or_default()
+    of.map_or_default(|of| of.fields.clone())
 }

@@ -130,7 +130,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         let names = |(cluster, _): (Cluster<P>, _)| {
             cluster.protocol().wrong_guards().into_iter().map(|(name, _)| name).collect()
         };
-        build(&Plan::default(), Vec::new()).map(names).unwrap_or_default()
+        build(&Plan::default(), Vec::new()).map_or_default(names)
     }
 
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError> {
@@ -199,7 +199,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         // Whether the code does the same again is for `validate` to say.
         let _ = trace.replay(&mut |line, before, step| {
             let compared = trace.cluster().judge().compare(before, &line.event, step);
-            let changes = compared.map(|compared| compared.code).unwrap_or_default();
+            let changes = compared.map_or_default(|compared| compared.code);
             let change = |change: Change| Some(format!("{} {}", change.path, change.after?));
             events.push((line.event.in_words(), changes.into_iter().filter_map(change).collect()));
             true

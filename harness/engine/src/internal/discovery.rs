@@ -68,7 +68,7 @@ impl Discoveries {
         let property = self.property(name);
         let run = self.decide(property);
         let Some(found) = path(&run) else {
-            let bound = run.bound.map(|bound| format!(" {bound}")).unwrap_or_default();
+            let bound = run.bound.map_or_default(|bound| format!(" {bound}"));
             panic!("{} has no {} `{name}`{bound}", self.test.name, property.discovery())
         };
         found

@@ -71,7 +71,7 @@ impl ExplorerState {
                     )));
                 };
                 let aligned = entry.links.beside_kept(&saved)?;
-                let title = format!("{id}: {}", &saved.property);
+                let title = format!("{id}: {}", saved.property);
                 let command = Some(format!("{program} replay {id}"));
                 Ok(RunView::new(entry.name, entry.links.model(), title, command, aligned))
             }

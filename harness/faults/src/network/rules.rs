@@ -112,7 +112,7 @@ impl Rules {
     }
 
     pub(super) fn end(&mut self, fault: FaultId) -> Effect {
-        self.active.remove(&fault).map(|rule| rule.effect).unwrap_or_default()
+        self.active.remove(&fault).map_or_default(|rule| rule.effect)
     }
 
     /// Returns whether a partition cuts the link. Each that does counts the traffic.

@@ -30,7 +30,7 @@ pub(super) enum Row {
 /// Returns each log from the last fault before the violation until shortly after it, or its end if there is none.
 pub(super) fn excerpts(record: &Record, focus: Option<Duration>) -> Vec<Excerpt<'_>> {
     let faults = record.faults.iter().filter(|it| it.had_effect).map(|it| (it.start..it.end, describe(&it.fault)));
-    let marks = focus.map(|at| marks(faults.collect(), at)).unwrap_or_default();
+    let marks = focus.map_or_default(|at| marks(faults.collect(), at));
     let logs: Vec<_> = record.logs.iter().filter(|log| !log.lines.is_empty()).collect();
     let most = (LINES_OF_PAGE / logs.len().max(1)).clamp(LINES_BEFORE + LINES_AFTER, LINES_OF_HOST);
     let excerpts = logs.into_iter().map(|log| {
@@ -104,7 +104,7 @@ mod tests {
         let ms = Duration::from_millis;
         let lines: Vec<_> = (1..=lines).map(|at| (ms(at), at.to_string())).collect();
         let faults = faults.iter().map(|&(start, end, text)| (ms(start)..ms(end), text.to_owned())).collect();
-        let rows = rows(&lines, &violation.map(|at| marks(faults, ms(at))).unwrap_or_default(), LINES_OF_HOST);
+        let rows = rows(&lines, &violation.map_or_default(|at| marks(faults, ms(at))), LINES_OF_HOST);
         let chunks = rows.chunk_by(|a, b| matches!((a, b), (Row::Line(..), Row::Line(..))));
         let texts = chunks.map(|chunk| match chunk {
             [Row::Line(_, first), .., Row::Line(_, last)] => format!("{first}-{last}"),

@@ -56,7 +56,7 @@ impl Runner<'_> {
         let interval = load.read_at.replace(now).map(|before| now.saturating_sub(before));
         let mut delays = Vec::new();
         for (host, tree) in nodes.chain(nemesis.clients.iter().zip(trees_of_clients)) {
-            let reading = tree.map(Threads::of).unwrap_or_default();
+            let reading = tree.map_or_default(Threads::of);
             let threads = load.threads.entry(host.clone()).or_default();
             delays.push((threads.advance(reading, interval.unwrap_or_default()), host));
         }

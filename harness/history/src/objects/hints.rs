@@ -51,9 +51,8 @@ impl Hints<'_> {
             let completion = Completion::of(history, index).filter(|it| it.position < operations[reader].invoked());
             for written in action.writes().into_iter().filter(|written| written.register == register) {
                 has_source |= written.value == value;
-                lookalike = Some(index)
-                    .filter(|_| is_quoted(value, written.value) || is_quoted(written.value, value))
-                    .or(lookalike);
+                lookalike =
+                    (is_quoted(value, written.value) || is_quoted(written.value, value)).then_some(index).or(lookalike);
                 last = last.max(completion.map(|completion| (completion, written.value != value)));
             }
         }

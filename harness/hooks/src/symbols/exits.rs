@@ -17,16 +17,16 @@ use std::time::Duration;
 use std::{ptr, thread};
 
 hooks! {
-    fn abort() -> () {
+    fn abort() -> ! {
         end_process(Exit::Abort)
     }
 
     // The C library's own call of `abort` would bypass the hook.
-    fn __assert_fail(condition: Text<'_>, _file: Text<'_>, _line: c_uint, _function: Text<'_>) -> () {
+    fn __assert_fail(condition: Text<'_>, _file: Text<'_>, _line: c_uint, _function: Text<'_>) -> ! {
         end_process(Exit::Assertion(condition.get()?))
     }
 
-    fn exit(code: c_int) -> () {
+    fn exit(code: c_int) -> ! {
         if system()?.is_process() {
             HAS_EXITED.store(true, SeqCst);
             outside(unlock_exit);
@@ -60,7 +60,7 @@ hooks! {
 }
 
 /// Returns only if the caller is no host.
-fn end_process(exit: Exit<'_>) -> Option<()> {
+fn end_process(exit: Exit<'_>) -> Option<!> {
     system()?.end_process(exit);
     None
 }
@@ -84,7 +84,7 @@ fn unlock_exit() {
     if memory.and_then(|memory| memory.read_exact_at(&mut copy, start as u64)).is_err() {
         return;
     }
-    let mut found = copy.chunks_exact(WORD).enumerate().filter(|(_, word)| *word == errno.to_ne_bytes());
+    let mut found = copy.as_chunks::<WORD>().0.iter().enumerate().filter(|(_, word)| **word == errno.to_ne_bytes());
     let (Some((index, _)), None) = (found.next(), found.next()) else { return };
 
     // SAFETY: The word is an aligned static, which holds an address of a thread that never runs again. Rust accesses

@@ -1,4 +1,4 @@
-//! Keeps the locks of `parking_lot` from making runs differ. tokio uses them with its feature `full`.
+//! Keeps the locks of `parking_lot` 0.12 from making runs differ. tokio uses them with its feature `full`.
 //!
 //! Such a lock goes directly to a waiting thread if it has not done so for a while. The time of the next such handover
 //! is in a table of the whole program, at a place that follows from the lock's address. So it depends on earlier runs.

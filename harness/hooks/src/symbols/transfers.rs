@@ -45,10 +45,10 @@ hooks! {
         Some(value(unsafe { read_into(system, descriptor, Buffers::Many(parts, count as usize), optional(offset)) }))
     }
 
-    fn write(descriptor: c_int, buffer: *mut c_void, length: usize) -> isize {
+    fn write(descriptor: c_int, buffer: *const c_void, length: usize) -> isize {
         let system = owner_of_change("write", descriptor)?;
         // SAFETY: `write` requires `length` bytes.
-        Some(value(unsafe { write_from(system, descriptor, Buffers::one(buffer, length), None, 0) }))
+        Some(value(unsafe { write_from(system, descriptor, Buffers::one(buffer.cast_mut(), length), None, 0) }))
     }
 
     fn writev(descriptor: c_int, parts: *const iovec, count: c_int) -> isize {

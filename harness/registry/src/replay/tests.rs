@@ -126,7 +126,7 @@ fn refused(text: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x.behaviour");
     std::fs::write(&path, text).unwrap();
-    run(&registry(), &path).err().map(|error| error.to_string()).unwrap_or_default()
+    run(&registry(), &path).err().map_or_default(|error| error.to_string())
 }
 
 /// Returns the verdict on a script with this text.

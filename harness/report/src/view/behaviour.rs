@@ -69,7 +69,7 @@ impl BehaviourView {
             title: format!("Counterexample to “{}”{expected}: {steps_in_words}", property.name),
             property: property.name.clone(),
             mark: property_mark(property),
-            explanation: explanation.as_deref().map(format::explanation).unwrap_or_default(),
+            explanation: explanation.as_deref().map_or_default(format::explanation),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),
             diagram: None,
             ending: back_to.map_or_else(String::new, |to| ending(to, steps.len())),

@@ -98,9 +98,10 @@ impl Clock {
 }
 
 /// The wall clock at the start of a run: 1 January 2025.
+#[expect(clippy::duration_suboptimal_units, reason = "Unix time is given in seconds")]
 pub(crate) const START: Duration = Duration::from_secs(1_735_689_600);
 /// The monotonic clock at the start of a run.
-pub(super) const UPTIME: Duration = Duration::from_secs(24 * 3_600);
+pub(super) const UPTIME: Duration = Duration::from_hours(24);
 const READINGS_IN_A_MILLISECOND: u64 = 100_000;
 /// The readings in each further millisecond of such a loop.
 const READINGS_IN_A_BUSY_WAIT: u64 = 1_000;

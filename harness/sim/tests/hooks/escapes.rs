@@ -97,7 +97,7 @@ fn a_host_that_repeats_a_refused_call_does_not_wait_for_the_watchdog() {
         while std::os::unix::fs::symlink("a", "/b").is_err() && !IS_REPORTED.load(Ordering::Relaxed) {}
         Ok(())
     });
-    let report = repeats.seeds(1).watchdog(Duration::from_secs(24 * 3_600)).run();
+    let report = repeats.seeds(1).watchdog(Duration::from_hours(24)).run();
     IS_REPORTED.store(true, Ordering::Relaxed);
     assert_escapes(&report, "a calls `symlink` for /b");
 }

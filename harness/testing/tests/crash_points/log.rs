@@ -87,13 +87,13 @@ impl Log {
             Err(_) if bug == Some(Bug::ReadErrorIgnored) => Vec::new(),
             bytes => bytes?,
         };
-        let is_valid = |record: &&[u8]| record[1] == !record[0] || bug == Some(Bug::NoChecksum);
-        let records: Vec<_> = bytes.chunks_exact(2).take_while(is_valid).collect();
+        let is_valid = |record: &&[u8; 2]| record[1] == !record[0] || bug == Some(Bug::NoChecksum);
+        let records: Vec<_> = bytes.as_chunks().0.iter().take_while(is_valid).collect();
 
         if 2 * records.len() < bytes.len() {
             match bug {
                 Some(Bug::TornTailKept) => {}
-                Some(Bug::RepairInPlace) => fs::write("/log", records.concat())?,
+                Some(Bug::RepairInPlace) => fs::write("/log", &bytes[..2 * records.len()])?,
                 Some(Bug::RepairErrorIgnored) => _ = file.set_len(2 * records.len() as u64),
                 _ => file.set_len(2 * records.len() as u64)?,
             }

@@ -13,7 +13,7 @@ pub(super) fn parse(backtrace: &str) -> Vec<Frame<'_>> {
     let mut lines = backtrace.lines().map(str::trim).peekable();
     while let Some(line) = lines.next() {
         let Some((_, function)) = line.split_once(": ") else { continue };
-        let place = lines.next_if(|line| line.starts_with("at ")).map(|line| format!(" {line}")).unwrap_or_default();
+        let place = lines.next_if(|line| line.starts_with("at ")).map_or_default(|line| format!(" {line}"));
         frames.push(Frame { function, place });
     }
     frames

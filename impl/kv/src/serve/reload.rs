@@ -82,7 +82,7 @@ impl Reloader {
             return Err(problem);
         }
         current.replace(&new);
-        Ok(new.certificate().expiry().map(|expiry| format!(", valid until {}", date(expiry))).unwrap_or_default())
+        Ok(new.certificate().expiry().map_or_default(|expiry| format!(", valid until {}", date(expiry))))
     }
 
     fn report_expiry(&self) {

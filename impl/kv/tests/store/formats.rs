@@ -102,10 +102,10 @@ fn requests_answers_and_messages_keep_their_bytes() {
     for request in requests() {
         let call = Call { session: Some((2, 3)), ..request.into() };
         let answer: Answer<Outcome> = Ok(store.apply(&Command::Client(call.request.clone())));
-        values.extend([postcard::to_allocvec(&call), postcard::to_allocvec(&answer)]);
+        values.extend([postcard::to_vec(&call), postcard::to_vec(&answer)]);
     }
     let refusals = [Refusal::Busy, Refusal::NotLeader(None), Refusal::NoSpace, Refusal::Unknown];
-    values.extend(refusals.iter().map(postcard::to_allocvec).chain(messages().iter().map(postcard::to_allocvec)));
+    values.extend(refusals.iter().map(postcard::to_vec).chain(messages().iter().map(postcard::to_vec)));
     assert_eq!(values.into_iter().map(Result::unwrap).collect::<Vec<_>>(), stored_values("version-1.txt"));
 }
 
@@ -115,14 +115,14 @@ fn requests_and_commands_of_locks_keep_their_bytes_and_their_state_is_read() {
     let mut stored = stored_values("version-2.txt").into_iter();
     for request in lock_requests() {
         let outcome = store.apply(&Command::Client(request.clone().into()));
-        assert_eq!(postcard::to_allocvec(&request).ok(), stored.next(), "{request:?}");
-        assert_eq!(postcard::to_allocvec(&outcome).ok(), stored.next(), "{outcome:?}");
+        assert_eq!(postcard::to_vec(&request).ok(), stored.next(), "{request:?}");
+        assert_eq!(postcard::to_vec(&outcome).ok(), stored.next(), "{outcome:?}");
     }
     for command in [locks::Command::Checkpoint { countdown: 2, left_ms: 7 }, locks::Command::Expire(4)] {
         let command = Command::Lock(command);
         store.apply(&command).unwrap();
-        assert_eq!(postcard::to_allocvec(&command).ok(), stored.next(), "{command:?}");
-        for state in [stored.next().unwrap(), postcard::to_allocvec(&store).unwrap()] {
+        assert_eq!(postcard::to_vec(&command).ok(), stored.next(), "{command:?}");
+        for state in [stored.next().unwrap(), postcard::to_vec(&store).unwrap()] {
             assert_eq!(postcard::from_bytes::<Store>(&state).unwrap(), store);
         }
     }
@@ -159,7 +159,7 @@ fn messages_and_records_of_paxos_keep_their_bytes() {
         Record::Accepted { ballot, after, values, chosen },
         Record::Snapshot(snapshot),
     ];
-    let values = messages.iter().map(postcard::to_allocvec).chain(records.iter().map(postcard::to_allocvec));
+    let values = messages.iter().map(postcard::to_vec).chain(records.iter().map(postcard::to_vec));
     assert_eq!(values.map(Result::unwrap).collect::<Vec<_>>(), stored_values("paxos.txt"));
 }
 
@@ -167,7 +167,7 @@ fn messages_and_records_of_paxos_keep_their_bytes() {
 fn the_handshakes_of_peers_keep_their_bytes() {
     let peer = Peer { from: NodeId(2), to: NodeId(3), address: "a:1".to_owned(), incarnation: Some(4) };
     let hello = Hello::new(Some(ClusterId(7)), Some(peer));
-    let bytes = |protocol: Protocol| postcard::to_allocvec(&hello.clone().with_protocol(protocol.name())).unwrap();
+    let bytes = |protocol: Protocol| postcard::to_vec(&hello.clone().with_protocol(protocol.name())).unwrap();
     assert_eq!(bytes(Protocol::Raft), b"PMRK\x04\x05\x01\x07\x01\x02\x03\x03a:1\x01\x04\x01\0\0");
     assert_eq!(bytes(Protocol::Paxos), b"PMRP\x04\x05\x01\x07\x01\x02\x03\x03a:1\x01\x04\x05paxos\x01\0\0");
 }

@@ -29,11 +29,11 @@ async fn serve(mut stream: Box<dyn Stream>, script: impl Fn(&Request) -> Option<
         let mut body = vec![0; stream.read_u32().await? as usize];
         stream.read_exact(&mut body).await?;
         let answer = if std::mem::take(&mut is_handshake) {
-            postcard::to_allocvec(&Ok::<_, String>(&welcome)).unwrap()
+            postcard::to_vec(&Ok::<_, String>(&welcome)).unwrap()
         } else {
             let (number, call): (u64, Call) = postcard::from_bytes(&body).unwrap();
             let Some(answer) = script(&call.request) else { continue };
-            postcard::to_allocvec(&(number, answer)).unwrap()
+            postcard::to_vec(&(number, answer)).unwrap()
         };
         stream.write_all(&[&u32::try_from(answer.len()).unwrap().to_be_bytes(), &answer[..]].concat()).await?;
     }

@@ -180,9 +180,9 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
     let sound = source.client.snapshot().await.unwrap();
     // The file ends with the greatest sequencer, the number of locks with data, the lineage, whether there were roles,
     // and the checksum.
-    let end = postcard::to_allocvec(&(1_u64, 0_u8, source.client.issuer().await.unwrap().lineage, false)).unwrap();
+    let end = postcard::to_vec(&(1_u64, 0_u8, source.client.issuer().await.unwrap().lineage, false)).unwrap();
     let start = sound[..sound.len() - 4].strip_suffix(&end[..]).unwrap();
-    let mut ahead = postcard::to_extend(&(SAVED, 0_u8), start.to_vec()).unwrap();
+    let mut ahead = postcard::serialize_with_flavor(&(SAVED, 0_u8), start.to_vec()).unwrap();
     ahead.extend(crc32fast::hash(&ahead).to_le_bytes());
 
     for (file, flags) in [(&ahead, ""), (&ahead, "--protocol paxos"), (&ahead, "--shards 2"), (&sound, "")] {

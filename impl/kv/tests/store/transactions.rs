@@ -64,13 +64,13 @@ fn a_transaction_whose_answer_is_too_large_changes_nothing() {
         apply(&mut store, vec![put(format!("large/{key}"), large.clone())]).unwrap();
     }
     assert_eq!(apply(&mut store, vec![read("large/", |_| {})]).unwrap()[0].kvs.len(), 31);
-    let before = postcard::to_allocvec(&store).unwrap();
+    let before = postcard::to_vec(&store).unwrap();
     let rejected = apply(&mut store, vec![put("large/more", large), read("large/", |_| {})]);
     assert_eq!(rejected, Err(Rejection::AnswerTooLarge));
     let mut keeps = PutOp::default();
     keeps.key = "large/0".into();
     assert_eq!(apply(&mut store, vec![Op::Put(keeps); 33]), Err(Rejection::AnswerTooLarge));
-    assert!(postcard::to_allocvec(&store).unwrap() == before);
+    assert!(postcard::to_vec(&store).unwrap() == before);
 }
 
 #[test]
@@ -104,7 +104,7 @@ async fn nesting_is_limited() {
     assert_eq!(cluster.client.transact(nested(Transaction::MAX_DEPTH)).await.unwrap().revision, 2);
     let too_deep = nested(Transaction::MAX_DEPTH + 1);
     // The request of a role has one more level.
-    let decodes = |depth| postcard::from_bytes::<Transaction>(&postcard::to_allocvec(&nested(depth)).unwrap()).is_ok();
+    let decodes = |depth| postcard::from_bytes::<Transaction>(&postcard::to_vec(&nested(depth)).unwrap()).is_ok();
     assert!(decodes(Transaction::MAX_DEPTH + 1) && !decodes(Transaction::MAX_DEPTH + 2));
     // No conditions, one operation, and that is a transaction.
     assert!(postcard::from_bytes::<Transaction>(&[0, 1, 3].repeat(500_000)).is_err());
@@ -135,10 +135,10 @@ fn requests_answers_and_the_state_keep_their_bytes() {
     store.apply(&Command::Configure { founders, incarnation: 5, limits: Limits::default() }).unwrap();
     for request in requests() {
         let outcome = store.apply(&Command::Client(request.clone().into()));
-        values.extend([postcard::to_allocvec(&request), postcard::to_allocvec(&outcome)]);
+        values.extend([postcard::to_vec(&request), postcard::to_vec(&outcome)]);
     }
-    values.extend([Rejection::AnswerTooLarge, Rejection::NotUpgraded(NodeId(2))].iter().map(postcard::to_allocvec));
-    values.push(postcard::to_allocvec(&store));
+    values.extend([Rejection::AnswerTooLarge, Rejection::NotUpgraded(NodeId(2))].iter().map(postcard::to_vec));
+    values.push(postcard::to_vec(&store));
     assert_eq!(postcard::from_bytes(values.last().unwrap().as_ref().unwrap()), Ok(store));
     assert_eq!(values.into_iter().map(Result::unwrap).collect::<Vec<_>>(), stored_values("version-4.txt"));
 }

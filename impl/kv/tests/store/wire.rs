@@ -16,7 +16,7 @@ fn frame(body: &[u8]) -> Vec<u8> {
 pub(crate) fn hello(protocol: Protocol, cluster: Option<ClusterId>, peer: Option<Peer>) -> Vec<u8> {
     let hello = Hello::new(cluster, peer);
     let hello = if hello.peer.is_some() { hello.with_protocol(protocol.name()) } else { hello };
-    frame(&postcard::to_allocvec(&hello).unwrap())
+    frame(&postcard::to_vec(&hello).unwrap())
 }
 
 /// Sends bytes, and returns what the node sends until it closes the connection.
@@ -80,7 +80,7 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
     for request in
         requests().into_iter().chain(lock_requests()).chain(crate::transactions::requests()).cycle().take(1_500)
     {
-        let mut body = postcard::to_allocvec(&(1, Call::from(request))).unwrap();
+        let mut body = postcard::to_vec(&(1, Call::from(request))).unwrap();
         let at = random.usize(..body.len());
         let greatest_number = [&[0xff; 9][..], &[1]].concat();
         body.splice(at..=at, [vec![random.u8(..20)], Vec::new(), greatest_number][random.usize(..3)].clone());
@@ -114,7 +114,7 @@ with_each_protocol!(answers_that_a_client_cannot_read_in_time_are_dropped);
 async fn answers_that_a_client_cannot_read_in_time_are_dropped(protocol: Protocol) {
     let cluster = Cluster::for_large_values(protocol);
     cluster.client.put("a", vec![0; 1 << 20]).await.unwrap();
-    let get = frame(&postcard::to_allocvec(&(1, Call::from(Request::Range(KeyRange::key("a").into())))).unwrap());
+    let get = frame(&postcard::to_vec(&(1, Call::from(Request::Range(KeyRange::key("a").into())))).unwrap());
     let mut stream = TcpStream::connect(cluster.nodes[&1].address()).await.unwrap();
     stream.write_all(&[hello(protocol, None, None), get.repeat(500)].concat()).await.unwrap();
     assert_eq!(cluster.client.put("b", "").await, Ok(3));

@@ -107,7 +107,7 @@ impl<C: Part> Paxos<C> {
         if self.incoming.as_ref().is_some_and(|old| old.slot > slot) {
             return;
         }
-        let mut parts = self.incoming.take().filter(|old| old.slot == slot).map(|old| old.parts).unwrap_or_default();
+        let mut parts = self.incoming.take().filter(|old| old.slot == slot).map_or_default(|old| old.parts);
         let had = parts.received();
         if offset == had && is_last {
             let bytes = parts.complete(&part.bytes);

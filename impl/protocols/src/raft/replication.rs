@@ -283,7 +283,7 @@ impl<C: Part> Raft<C> {
 #[inline]
 fn clone_entries<C: Clone>(entries: &[Entry<C>]) -> Batch<Entry<C>> {
     if let [entry] = entries {
-        return Batch::from_buf([entry.clone()]);
+        return Batch::from([entry.clone()]);
     }
     let mut copies = Vec::with_capacity(entries.len());
     clone_into(entries, &mut copies);
@@ -296,7 +296,7 @@ fn collect_batch<T>(mut items: impl ExactSizeIterator<Item = T>) -> Batch<T> {
     if items.len() == 1
         && let Some(item) = items.next()
     {
-        return Batch::from_buf([item]);
+        return Batch::from([item]);
     }
     Batch::from_vec(items.collect())
 }

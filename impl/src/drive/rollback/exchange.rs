@@ -48,7 +48,7 @@ impl<'a> Witness<'a> {
 
     /// Answers [`Frame::Compare`] with the node's own sightings. Fails if the node is outdated.
     pub(in crate::drive) async fn answer(&mut self, sightings: Sightings, writer: &mut Writer) -> io::Result<()> {
-        let own = self.guard.map(|guard| guard.sightings(self.peer)).unwrap_or_default();
+        let own = self.guard.map_or_default(|guard| guard.sightings(self.peer));
         let answer = self.take(sightings).map(|()| own).map_err(|error| error.to_string());
         writer.write(&answer).await?;
         answer.map(drop).map_err(invalid)

@@ -127,7 +127,7 @@ fn write_some(bytes: &mut Vec<u8>, items: &mut impl Iterator<Item: Serialize>, e
 }
 
 pub(super) fn write(bytes: &mut Vec<u8>, value: &impl Serialize) {
-    *bytes = postcard::to_extend(value, std::mem::take(bytes)).expect("postcard can write the store");
+    *bytes = postcard::serialize_with_flavor(value, std::mem::take(bytes)).expect("postcard can write the store");
 }
 
 /// The number of keys, leases and renewals after which a step ends.

@@ -16,6 +16,7 @@ use crate::kv::size::{ITEM_BYTES, Size};
 use crate::kv::{KeyValue, MAX_STORED_COUNTER, ServeOptions};
 use crate::locks::service::{Locks, Saved};
 use crate::replicated::discard;
+use proofmark_protocols::internal::ends_early;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::io::{self, Read};
@@ -161,7 +162,7 @@ impl<'a> Decoder<'a> {
                     self.position = self.buffer.len() - rest.len();
                     return Ok(value);
                 }
-                Err(postcard::Error::DeserializeUnexpectedEnd) => {}
+                Err(error) if ends_early(&error) => {}
                 Err(_) => return Err(invalid(DAMAGED)),
             }
             if !self.read_more()? {
@@ -225,7 +226,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
         return Err(invalid(DAMAGED));
     }
     let mut store = Box::new(store_of(kept, revision));
-    store.tail.locks = locks.map(Locks::restore).unwrap_or_default();
+    store.tail.locks = locks.map_or_default(Locks::restore);
     store.tail.lineage = trailer.lineage;
     let checksum = u32::from_le_bytes(*checksum);
     Ok(Backup {

@@ -182,7 +182,7 @@ impl Pages {
         self.next_key = next_key(&page);
         self.keys.extend(page.kvs.into_iter().map(|kv| (kv.key.clone(), kv)));
 
-        let still_ahead = self.next_key.as_ref().map(|next| self.ahead.split_off(next)).unwrap_or_default();
+        let still_ahead = self.next_key.as_ref().map_or_default(|next| self.ahead.split_off(next));
         for (key, kv) in std::mem::replace(&mut self.ahead, still_ahead) {
             self.set(key, kv);
         }

@@ -54,7 +54,7 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             return Duration::ZERO;
         }
         let since_floor = |floor| Duration::from_micros(clock(self.host.epoch, now).saturating_sub(floor));
-        let by_clock = tail.incarnation.map(since_floor).unwrap_or_default().saturating_sub(CLOCK_SKEW);
+        let by_clock = tail.incarnation.map_or_default(since_floor).saturating_sub(CLOCK_SKEW);
         self.host.restore_lock_delay.saturating_sub(by_clock.max(now - Time::default()))
     }
 

@@ -242,6 +242,6 @@ mod tests {
         let items = [1, 600 << 10, 600 << 10, 1, 2 << 20, 1, 1].map(|bytes| Item::Announce("x".repeat(bytes)));
         let bundles: Vec<_> = split(items.clone().into()).collect();
         assert_eq!(bundles.iter().map(Vec::len).collect::<Vec<_>>(), [2, 2, 1, 2]);
-        assert!(bundles.concat() == items);
+        assert_eq!(bundles.concat(), items);
     }
 }

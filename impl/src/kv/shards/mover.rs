@@ -170,7 +170,7 @@ fn drain(node: NodeId) -> Request {
 fn replace(store: &Store, placement: &Placement) -> Request {
     let key = Bytes::from_static(PLACEMENT);
     let target = CompareTarget::Mod(stored_revision(store));
-    let value = postcard::to_allocvec(placement).expect("a placement can be serialised").into();
+    let value = postcard::to_vec(placement).expect("a placement can be serialised").into();
     Request::Txn(TxnRequest {
         compare: vec![Compare { key: key.clone(), result: CompareResult::Equal, target }],
         success: vec![RequestOp::Put(PutRequest { key, value, lease: 0 })],

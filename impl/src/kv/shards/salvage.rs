@@ -23,6 +23,7 @@ use crate::locks::service::Locks;
 use crate::raft::{self, Log, Membership, Raft};
 use crate::replicated::{Bytes, Proposal, Sessions, StateMachine};
 use proofmark_core::{Core, NodeId, Part};
+use proofmark_protocols::internal::cause;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The account of what a salvaged file has, and what it may lack.
@@ -226,7 +227,11 @@ impl<C: Part> Survivor<C> {
     fn first_state<S: StateMachine + Default>(&self) -> Result<S, String> {
         let Some(snapshot) = &self.snapshot else { return Ok(S::default()) };
         postcard::from_bytes(snapshot).map_err(|error| {
-            format!("a snapshot in the log of node {} is damaged ({error}); leave its directory out", self.node)
+            format!(
+                "a snapshot in the log of node {} is damaged: {}; leave its directory out",
+                self.node,
+                cause(&error)
+            )
         })
     }
 

@@ -53,7 +53,7 @@ mod tests {
     fn only_the_first_floor_counts_also_after_a_snapshot() {
         let mut store = Store::default();
         store.tail.awaits_revision_floor = true;
-        let mut store: Store = postcard::from_bytes(&postcard::to_allocvec(&store).unwrap()).unwrap();
+        let mut store: Store = postcard::from_bytes(&postcard::to_vec(&store).unwrap()).unwrap();
         for clock in [NOW, 2 * NOW] {
             store.set_revision_floor(clock);
             assert_eq!((store.revision(), store.history.oldest()), (NOW + 1, NOW + 2));

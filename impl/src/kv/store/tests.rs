@@ -44,7 +44,7 @@ fn results_and_snapshots_do_not_depend_on_purging() {
         if let Some((store, model)) = earlier {
             model.check_bytes(&store);
         }
-        let decoded: Store = postcard::from_bytes(&postcard::to_allocvec(&stores[0]).unwrap()).unwrap();
+        let decoded: Store = postcard::from_bytes(&postcard::to_vec(&stores[0]).unwrap()).unwrap();
         let hasher = BuildHasherDefault::<DefaultHasher>::default();
         for store in &mut stores {
             assert_eq!((&*store, hasher.hash_one(&*store)), (&decoded, hasher.hash_one(&decoded)));
@@ -120,7 +120,7 @@ fn watches_get_past_a_deletion_that_is_larger_than_the_history() {
     assert_eq!(events(&store, KeyRange::prefix(""), 2), Err(Rejection::Compacted { oldest: 5_003 }));
 
     // The deletion is no part of the state, and goes with the revision after it.
-    let decoded: Store = postcard::from_bytes(&postcard::to_allocvec(&store).unwrap()).unwrap();
+    let decoded: Store = postcard::from_bytes(&postcard::to_vec(&store).unwrap()).unwrap();
     assert_eq!(decoded, store);
     assert_eq!(events(&decoded, KeyRange::prefix(""), 5_002), Err(Rejection::Compacted { oldest: 5_003 }));
     (0..38).for_each(|number| drop(execute(&mut store, Request::Put(put(number, 0)))));
@@ -143,7 +143,7 @@ fn watches_get_past_deletions_that_are_huge_only_together() {
 fn previous_keys_are_known_only_after_the_snapshot() {
     let mut store = Store::default();
     execute(&mut store, Request::Put(put(1, 0)));
-    let mut store: Store = postcard::from_bytes(&postcard::to_allocvec(&store).unwrap()).unwrap();
+    let mut store: Store = postcard::from_bytes(&postcard::to_vec(&store).unwrap()).unwrap();
     let old = Arc::new(store.keys.get(&key(1)).unwrap().clone());
     execute(&mut store, Request::Put(put(1, 0)));
     let watch = |range, start_revision| store.watch(&WatchRequest { range, start_revision }, true);
@@ -159,7 +159,7 @@ fn a_snapshot_with_a_part_of_a_compacted_revision_opens() {
     };
     let kept = [deletion(2, 6), deletion(3, 6), deletion(1, 6)];
     let stored = ([&[deletion(1, 5)], &kept[..]].concat(), 0_u64, 6_u64);
-    let history: History = postcard::from_bytes(&postcard::to_allocvec(&stored).unwrap()).unwrap();
+    let history: History = postcard::from_bytes(&postcard::to_vec(&stored).unwrap()).unwrap();
     let watch = WatchRequest { range: KeyRange::prefix(""), start_revision: 6 };
     assert_eq!(history.watch(&watch, false, 6, u64::MAX).unwrap().0.events, kept);
 }
@@ -246,10 +246,10 @@ impl Model {
         let by_id: BTreeMap<_, _> =
             self.leases.iter().map(|(id, renewal)| (id, (TTL_MS, renewal, self.keys_of(*id)))).collect();
         let by_renewal: BTreeMap<_, _> = self.leases.iter().map(|(id, renewal)| (renewal, id)).collect();
-        let front = postcard::to_allocvec(&(self.changes, keys, by_id, by_renewal, self.renewals)).unwrap();
+        let front = postcard::to_vec(&(self.changes, keys, by_id, by_renewal, self.renewals)).unwrap();
         let events: Vec<_> = self.events.iter().map(|(event, _)| event).collect();
         let rest = (events, self.event_bytes(), self.oldest, &store.members, store.limits, &store.tail);
-        assert_eq!(postcard::to_allocvec(store).unwrap(), postcard::to_extend(&rest, front.clone()).unwrap());
+        assert_eq!(postcard::to_vec(store).unwrap(), postcard::serialize_with_flavor(&rest, front.clone()).unwrap());
 
         // The file has version 3, and ends without a sequencer, locks, a lineage and roles.
         let mut file = [&b"PMKVSNAP"[..], &[3], &front, &[0; 4]].concat();

@@ -160,7 +160,8 @@ impl Core for Group {
 
     fn recover(&config: &Config, records: &[Shard]) -> (Self, Effects<Self>) {
         let mut shard = records.last().map_or_else(Shard::default, |last| {
-            postcard::to_allocvec(last).and_then(|bytes| postcard::from_bytes(&bytes)).expect("a snapshot is readable")
+            let bytes = postcard::to_vec(last).expect("a snapshot can be serialised");
+            postcard::from_bytes(&bytes).expect("a snapshot is readable")
         });
         shard.plant(config.planted);
         let mut group = Self { config, shard, leaders: Vec::new(), proposed: VecDeque::new() };

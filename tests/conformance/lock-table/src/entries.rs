@@ -153,7 +153,7 @@ impl Entries {
     fn leave(&mut self, owner: OwnerId) -> Effects<Self> {
         let Some(key) = self.awaited_key(number(owner)) else { return Effects::none() };
         let (left, served) = self.keys[key].leave(owner);
-        let left = left.map(|operation| reply(number(owner), operation, Outcome::Left)).unwrap_or_default();
+        let left = left.map_or_default(|operation| reply(number(owner), operation, Outcome::Left));
         left.then(reply_to_granted(served))
     }
 }
@@ -388,7 +388,7 @@ impl Core for Entries {
             }
             Operation::Downgrade(key, mode) => {
                 let (sequencer, served) = self.keys[key].downgrade(owner, mode);
-                sequencer.map(granted).unwrap_or_default().then(reply_to_granted(served))
+                sequencer.map_or_default(granted).then(reply_to_granted(served))
             }
             Operation::Release(key) => done.then(reply_to_granted(self.keys[key].release(owner))),
             Operation::Cancel | Operation::TimeOut => done.then(self.leave(id(owner))),
@@ -404,7 +404,7 @@ impl Core for Entries {
             }
             Operation::Search => {
                 let victim = self.cycle(owner).and_then(|cycle| victim_of(&cycle, self.planted));
-                done.then(victim.map(|victim| self.leave(victim)).unwrap_or_default())
+                done.then(victim.map_or_default(|victim| self.leave(victim)))
             }
         }
     }

@@ -76,8 +76,8 @@ type Event = (Option<usize>, Option<(usize, u8)>);
 fn check(model: Workers, events: &[Event], limit: usize) -> (ConformVerdict, usize) {
     let mut text = String::new();
     for (kind, phase) in events {
-        let action = kind.map(|kind| format!(",\"action\":\"{}\"", KINDS[kind])).unwrap_or_default();
-        let state = phase.map(|(worker, phase)| format!("\"phase[{worker}]\":{phase}")).unwrap_or_default();
+        let action = kind.map_or_default(|kind| format!(",\"action\":\"{}\"", KINDS[kind]));
+        let state = phase.map_or_default(|(worker, phase)| format!("\"phase[{worker}]\":{phase}"));
         writeln!(text, "{{\"node\":0{action},\"state\":{{{state}}}}}").unwrap();
     }
     let model = AnyModel::new(Arc::new(model));

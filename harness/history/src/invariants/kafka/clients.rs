@@ -81,7 +81,7 @@ impl Checker<'_> {
             match (operation.function(), operation.outcome()) {
                 ("send", Outcome::Ok) => follower.send(producers.entry(operation.process()).or_default(), index)?,
                 ("poll", Outcome::Ok) => follower.poll(consumer, index, batches)?,
-                ("poll", Outcome::Fail) => consumer.failed = Some(index).filter(|_| !consumer.stays_after_failure),
+                ("poll", Outcome::Fail) => consumer.failed = (!consumer.stays_after_failure).then_some(index),
                 ("read", Outcome::Ok) => {
                     follower.poll(&mut Consumer { rewound: Some(index), ..Consumer::default() }, index, batches)?;
                 }

@@ -85,7 +85,10 @@ impl Events for Kernel {
             return events;
         }
         // An error would make a runtime with several threads abort the test program.
-        if threads::is_secondary() { threads::stop() } else { Ok(Vec::new()) }
+        if threads::is_secondary() {
+            threads::stop();
+        }
+        Ok(Vec::new())
     }
 
     fn poll(&self, wanted: &[(i32, Readiness)], timeout: Option<Duration>) -> io::Result<Vec<Readiness>> {
@@ -104,7 +107,7 @@ impl Events for Kernel {
                 Object::Shared(source) => among(state(world, caller, *source).0, *wanted),
                 Object::File(_) | Object::Random => Readiness { has_ended: false, has_failed: false, ..*wanted },
             };
-            sources.iter().map(|source| source.as_ref().map(state).unwrap_or_default()).collect()
+            sources.iter().map(|source| source.as_ref().map_or_default(state)).collect()
         };
         let its_states = states.clone();
         await_network(caller, timeout, move |world| its_states(world).iter().any(|&it| it != Readiness::default()))?;

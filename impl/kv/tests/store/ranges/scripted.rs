@@ -146,7 +146,7 @@ fn a_read_at_an_earlier_revision_undoes_puts_deletions_and_the_ends_of_leases() 
     }
 
     // A snapshot lacks the previous keys.
-    let loaded: Store = postcard::from_bytes(&postcard::to_allocvec(&store).unwrap()).unwrap();
+    let loaded: Store = postcard::from_bytes(&postcard::to_vec(&store).unwrap()).unwrap();
     assert!(matches!(read_at(&loaded, store.revision() - 1), Err(Rejection::Compacted { .. })));
     assert_eq!(read_at(&loaded, store.revision()), read_at(&store, store.revision()));
 }

@@ -45,7 +45,7 @@ impl SparseFile {
     }
 
     fn write(&mut self, value: &impl Serialize) {
-        let bytes = postcard::to_allocvec(value).unwrap();
+        let bytes = postcard::to_vec(value).unwrap();
         self.checksum.update(&bytes);
         self.file.write_all(&bytes).unwrap();
     }

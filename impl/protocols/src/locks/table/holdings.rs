@@ -127,7 +127,7 @@ impl Holdings {
     /// Appends the holders that conflict with `mode`, except `owner`, in the order of the list.
     pub(super) fn append_opponents(&self, owner: OwnerId, mode: Mode, opponents: &mut Vec<OwnerId>) {
         let conflicts = |held: Mode| !held.is_compatible_with(mode);
-        let indexed = self.index.as_ref().map(|index| index.in_order(conflicts)).unwrap_or_default();
+        let indexed = self.index.as_ref().map_or_default(|index| index.in_order(conflicts));
         let holdings = self.list.iter().filter(|holding| conflicts(holding.mode)).chain(&indexed);
         opponents.extend(holdings.map(|holding| holding.owner).filter(|&holder| holder != owner));
     }
@@ -197,7 +197,7 @@ impl Holdings {
     /// Returns the changes since the last call.
     #[inline]
     pub(super) fn take_changes(&mut self) -> Vec<Change> {
-        self.changes.as_mut().map(mem::take).unwrap_or_default()
+        self.changes.as_mut().map_or_default(mem::take)
     }
 
     /// Checks a few holdings, so that the time does not depend on their number.

@@ -120,7 +120,7 @@ fn a_key_in_two_shards_is_refused() {
 
 #[test]
 fn a_damaged_length_is_refused_without_reading_all_that_follows() {
-    let start = postcard::to_allocvec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1, 1, 1], u64::MAX >> 8)).unwrap();
+    let start = postcard::to_vec(&(MAGIC, VERSION_WITH_SHARDS, [0_u8, 1, 1, 1], u64::MAX >> 8)).unwrap();
     let error = Backup::load(&mut start.as_slice().chain(io::repeat(0)), None, u64::MAX).unwrap_err();
     assert_eq!(error.to_string(), DAMAGED);
 }

@@ -117,7 +117,7 @@ fn a_cluster_that_was_not_restored_has_no_floor() {
 fn a_clock_that_is_behind_still_skips_the_old_sequencers_and_tells_restores_apart() {
     let now = NOW.as_micros() as u64;
     let floor = |saved: u64, clock| {
-        let bytes = postcard::to_allocvec(&(saved, 0_u8)).unwrap();
+        let bytes = postcard::to_vec(&(saved, 0_u8)).unwrap();
         let mut locks = Locks::restore(postcard::from_bytes(&bytes).unwrap());
         locks.set_floor(clock);
         locks.generation()

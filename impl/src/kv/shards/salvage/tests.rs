@@ -69,7 +69,7 @@ fn replica(shard: u16, node: u16) -> ReplicaId {
 
 /// Makes a value with private fields from a tuple of them.
 fn from_fields<T: DeserializeOwned>(fields: &impl Serialize) -> T {
-    postcard::from_bytes(&postcard::to_allocvec(fields).unwrap()).unwrap()
+    postcard::from_bytes(&postcard::to_vec(fields).unwrap()).unwrap()
 }
 
 fn payload<C: Part>(command: C) -> Payload<Proposal<C>> {

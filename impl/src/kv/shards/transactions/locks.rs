@@ -4,11 +4,11 @@ use super::work::{keys_of, writes};
 use super::{Command, Work};
 use crate::kv::{KeyRange, Request, TxnRequest};
 use crate::locks::table::Mode;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 /// Locks on keys and ranges. A transaction takes those of both branches.
 #[derive(Default)]
-pub(super) struct Locks<'a>(SmallVec<[Lock<'a>; 4]>);
+pub(super) struct Locks<'a>(SmallVec<Lock<'a>, 4>);
 
 /// A lock on the keys from `key` to `end`, which are as in [`KeyRange`]. It also covers keys that do not exist.
 #[derive(Clone, Copy)]
@@ -29,7 +29,7 @@ impl<'a> Locks<'a> {
 
     pub(super) fn of_work(work: &'a Work) -> Self {
         if work.is_backup {
-            Self(smallvec![Lock { key: &[], end: &[0], mode: Mode::S }])
+            Self(SmallVec::from([Lock { key: &[], end: &[0], mode: Mode::S }]))
         } else {
             Self::of_txn(&work.txn)
         }
@@ -42,13 +42,13 @@ impl<'a> Locks<'a> {
 
     fn of_request(request: &'a Request) -> Self {
         let of_range = |range: &'a KeyRange, mode| Lock { key: &range.key, end: &range.range_end, mode };
-        Self(smallvec![match request {
+        Self(SmallVec::from([match request {
             Request::Range(read) => of_range(&read.range, Mode::S),
             Request::DeleteRange(range) => of_range(range, Mode::X),
             Request::Put(put) => Lock { key: &put.key, end: &[], mode: Mode::X },
             Request::Txn(txn) => return Self::of_txn(txn),
             _ => return Self::default(),
-        }])
+        }]))
     }
 
     fn of_txn(txn: &'a TxnRequest) -> Self {

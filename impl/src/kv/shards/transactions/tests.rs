@@ -259,7 +259,7 @@ impl Cluster {
                 site.shard.apply(&operation.command);
             }
         }
-        *site = Site::new(id, shards, postcard::from_bytes(&postcard::to_allocvec(&site.shard).unwrap()).unwrap());
+        *site = Site::new(id, shards, postcard::from_bytes(&postcard::to_vec(&site.shard).unwrap()).unwrap());
     }
 
     /// Checks that no lock and no decision is left once the timers have fired.

@@ -122,7 +122,7 @@ fn lock_command(entry: &Entry) -> Option<Command> {
 
 /// Hashes the part of the state that snapshots have, which leaves out a planted bug.
 fn hash(locks: &Locks) -> u64 {
-    BuildHasherDefault::<DefaultHasher>::default().hash_one(postcard::to_allocvec(locks).expect("it is plain data"))
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(postcard::to_vec(locks).expect("it is plain data"))
 }
 
 const REPLICAS: &str = "each node has the state that the log leads to";

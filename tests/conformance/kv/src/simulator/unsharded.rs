@@ -141,8 +141,8 @@ impl<L: Consensus> System for Unsharded<L> {
     fn called(world: &mut World<Self>, process: &mut Process<Self>, operation: u64, request: &Request) {
         if request.writes() && Self::leads(&process.node) {
             // An encoded entry begins with the node and the operation that have proposed it.
-            let name = postcard::to_allocvec(&(process.id, operation)).expect("numbers can be encoded");
-            let is_named = |entry: &Entry| postcard::to_allocvec(entry).is_ok_and(|bytes| bytes.starts_with(&name));
+            let name = postcard::to_vec(&(process.id, operation)).expect("numbers can be encoded");
+            let is_named = |entry: &Entry| postcard::to_vec(entry).is_ok_and(|bytes| bytes.starts_with(&name));
             if (world.system.commands)(process.node.log()).iter().flatten().next_back().is_some_and(is_named) {
                 world.system.logged.insert(operation);
             }

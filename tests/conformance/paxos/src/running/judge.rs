@@ -168,7 +168,7 @@ impl Judge {
 
     /// Returns the messages that the next step may use: the received one, and the earlier answers to its ballot.
     fn inbox(&mut self, received: Option<&Envelope<Message<u8>>>) -> Messages {
-        let parts = received.map(|received| view::messages(received, self.first)).unwrap_or_default();
+        let parts = received.map_or_default(|received| view::messages(received, self.first));
         let is_answer = |part: &&model::Message| {
             matches!(part.body, Body::Promise(_) | Body::Report(..) | Body::UpTo(Count::Accepted | Count::Confirmed, _))
         };

@@ -8,7 +8,6 @@ use crate::kernel::system::note_large_file;
 use crate::kernel::world::{self, World};
 use proofmark_hooks::Errno;
 use proofmark_scenario::FaultKind;
-#[rustversion::since(1.89)]
 use std::fs::TryLockError;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -81,16 +80,12 @@ impl File {
         Ok(Self(Arc::clone(&self.0)))
     }
 
-    /// Takes an exclusive lock, unless the file is locked through another handle. It needs Rust 1.89.
-    #[rustversion::since(1.89)]
-    #[clippy::msrv = "1.89"]
+    /// Takes an exclusive lock, unless the file is locked through another handle.
     pub fn try_lock(&self) -> Result<(), TryLockError> {
         if self.set_lock(Some(true)).map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
     }
 
-    /// Takes a shared lock, unless another handle has an exclusive one. It needs Rust 1.89.
-    #[rustversion::since(1.89)]
-    #[clippy::msrv = "1.89"]
+    /// Takes a shared lock, unless another handle has an exclusive one.
     pub fn try_lock_shared(&self) -> Result<(), TryLockError> {
         if self.set_lock(Some(false)).map_err(TryLockError::Error)? { Ok(()) } else { Err(TryLockError::WouldBlock) }
     }

@@ -17,7 +17,7 @@ fn a_shard_survives_any_commands_and_any_snapshot_that_decodes() {
             for _ in 0..5 {
                 shard.apply(&any.command());
             }
-            let mut snapshot = postcard::to_allocvec(&shard).unwrap();
+            let mut snapshot = postcard::to_vec(&shard).unwrap();
             assert_eq!(postcard::from_bytes::<Shard>(&snapshot).unwrap(), shard, "seed {seed}");
             let position = any.0.usize(..snapshot.len());
             snapshot[position] = any.0.u8(..8);
@@ -123,7 +123,7 @@ fn a_peer_cannot_write_the_placement_and_a_damaged_one_is_ignored() {
 
     let mut too_short = Placement::first([NodeId(0)].into_iter(), 1);
     too_short.number = 100;
-    for value in [vec![0xff], postcard::to_allocvec(&too_short).unwrap()] {
+    for value in [vec![0xff], postcard::to_vec(&too_short).unwrap()] {
         let id = cluster.submit(NodeId(0), Request::Shards.into());
         cluster.replies.remove(&id);
         let operation = Operation { id, command: write(value) };

@@ -13,7 +13,7 @@ fn sample(name: &str) -> Vec<u8> {
 fn a_stored_log_recovers() {
     let sample = sample("shards/records.bin");
     let records: Vec<Record> = postcard::from_bytes(&sample).unwrap();
-    assert!(postcard::to_allocvec(&records).unwrap() == sample);
+    assert!(postcard::to_vec(&records).unwrap() == sample);
     let mut cluster = Cluster::new(1, |_| {});
     cluster.hosts.get_mut(&NodeId(0)).unwrap().records = records;
     cluster.restart(NodeId(0));

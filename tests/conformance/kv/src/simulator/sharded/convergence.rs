@@ -75,7 +75,7 @@ fn check_group(shard: ShardId, replicas: &BTreeMap<NodeId, &Group>) -> Result<()
         }
     }
     // A snapshot omits the state that may differ between replicas.
-    let snapshot = |group: &Group| postcard::to_allocvec(group.machine()).expect("a shard can be serialised");
+    let snapshot = |group: &Group| postcard::to_vec(group.machine()).expect("a shard can be serialised");
     match replicas.iter().find(|(_, group)| snapshot(group) != snapshot(of_leader)) {
         Some((node, _)) => Err((AGREEMENT, format!("the state of shard {shard} differs at nodes {leader} and {node}"))),
         None => Ok(()),

@@ -25,7 +25,7 @@ pub(super) fn compare_disks(config: &Config, disk: &[Record], full_log: &[Record
     for ((shard, kept), (_, all)) in kept.replicas().zip(all.replicas()) {
         let [kept, all] = [kept, all].map(last_state);
         // A snapshot omits the state that may differ between replicas.
-        if postcard::to_allocvec(&kept) != postcard::to_allocvec(&all) {
+        if postcard::to_vec(&kept) != postcard::to_vec(&all) {
             return Err((
                 CHECKPOINT_STATES,
                 format!("recovers {kept:?} in shard {shard}, but its full log has {all:?}"),
