@@ -59,6 +59,12 @@ impl<F: Files> Disk<F> {
         }
     }
 
+    /// Returns how often the disk has crashed.
+    #[cfg(feature = "v0_10")]
+    pub(crate) fn crashes(&self) -> u64 {
+        self.contents().crashes
+    }
+
     pub(crate) fn read<R>(&self, read: impl FnOnce(&F) -> R) -> R {
         read(&self.contents().now)
     }

@@ -98,9 +98,6 @@ pub(crate) struct Settings {
     pub(crate) entries_in_message: u64,
     /// Entries after which a snapshot is made, and those that are kept behind it.
     pub(crate) snapshots: [u64; 2],
-    /// Whether a leader that restarts leads on. openraft 0.9 has no such setting, and always lets it.
-    #[cfg_attr(not(feature = "v0_10"), expect(dead_code))]
-    pub(crate) leads_on: bool,
 }
 
 /// A simulation of five nodes, of which three are voters at first.
@@ -112,7 +109,6 @@ pub struct Simulation {
     faulty: Duration,
     removes_leaders: bool,
     fails_over: bool,
-    leads_on: bool,
     campaign: Campaign,
 }
 
@@ -125,13 +121,7 @@ impl Default for Simulation {
 impl Simulation {
     /// Returns a simulation with ten seconds of faults.
     pub const fn new() -> Self {
-        Self {
-            faulty: Duration::from_secs(10),
-            removes_leaders: false,
-            fails_over: false,
-            leads_on: false,
-            campaign: Campaign::DEFAULT,
-        }
+        Self { faulty: Duration::from_secs(10), removes_leaders: false, fails_over: false, campaign: Campaign::DEFAULT }
     }
 
     /// Returns a simulation with one fault: the first leader crashes and does not come back.
@@ -180,17 +170,11 @@ impl Simulation {
         Self { faulty, ..self }
     }
 
-    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this (`docs/reference/defects.md`).
+    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this
+    /// (`docs/reference/defects.md`).
     #[must_use]
     pub const fn removes_leaders(self) -> Self {
         Self { removes_leaders: true, ..self }
-    }
-
-    /// Lets a leader of openraft 0.10 lead on after a restart, which is its default. This is not safe if the storage
-    /// syncs entries late (`docs/reference/defects.md`). A `Store` takes this setting from its `Config` instead.
-    #[must_use]
-    pub const fn leads_on(self) -> Self {
-        Self { leads_on: true, ..self }
     }
 
     pub(crate) fn drive(&self, driver: impl Driver, seed: u64) -> Run {

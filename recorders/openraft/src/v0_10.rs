@@ -15,11 +15,18 @@ pub use store::Store;
 
 use crate::recorder::{Entry, Vote, name};
 use openraft::entry::RaftEntry;
-use openraft::type_config::alias::{CommittedLeaderIdOf, LogIdOf, VoteOf};
+use openraft::type_config::alias::{CommittedLeaderIdOf, LogIdOf, NodeIdOf, NodeOf, VoteOf};
 use openraft::vote::{RaftLeaderId, RaftVote};
 use openraft::{Membership, Node, NodeId, RaftTypeConfig};
 use serde_json::{Value, json};
 use std::fmt::Display;
+
+/// Types of openraft with its default membership, whose quorums are majorities. The rules of Raft know no others.
+///
+/// It is implemented for all such types.
+pub trait Majorities: RaftTypeConfig<Membership = Membership<NodeIdOf<Self>, NodeOf<Self>>> {}
+
+impl<C: RaftTypeConfig<Membership = Membership<NodeIdOf<C>, NodeOf<C>>>> Majorities for C {}
 
 /// Returns a term from what openraft calls its leader: `T3-N1` where a term can have several, or else `3`.
 fn term(leader: &impl Display) -> Value {
@@ -39,7 +46,7 @@ fn last<C: RaftTypeConfig>(id: &LogIdOf<C>) -> Entry {
     Entry { index: id.index + 1, term: term(id.committed_leader_id()), voters: None }
 }
 
-fn entry<C: RaftTypeConfig>(entry: &C::Entry) -> Entry {
+fn entry<C: Majorities>(entry: &C::Entry) -> Entry {
     let (leader, index): (&CommittedLeaderIdOf<C>, u64) = entry.log_id_parts();
     Entry { index: index + 1, term: term(leader), voters: entry.get_membership().as_ref().map(voters) }
 }

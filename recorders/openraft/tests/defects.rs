@@ -1,7 +1,8 @@
 //! Defects of openraft itself, each on a fixed schedule. `DEFECTS.md` describes them.
 //!
 //! Each test asserts what a client sees and what our checks name. It then runs a control: the same schedule without
-//! the decisive event. A test fails once the library has fixed its defect.
+//! the decisive event. A test fails once the library has fixed its defect. Where a version does not have a defect,
+//! the test asserts that it withstands the schedule.
 
 mod cluster;
 mod network;
@@ -59,7 +60,11 @@ mod in_0_9 {
 
     #[test]
     fn a_removed_leader_panics_at_the_next_membership_change() {
-        super::assert_removed_leader_panics::<V0_9>();
+        let outcome = run(schedules::removed_leader_adds_learner::<V0_9>(1));
+        outcome.assert(Some(0), &["panic"]);
+        let message = "Only leader is allowed to call update_effective_membership()";
+        assert_eq!(outcome.failure.unwrap(), format!("engine/handler/replication_handler/mod.rs: {message}"));
+        run(schedules::removed_leader_adds_learner::<V0_9>(1000)).assert(Some(0), &[]);
     }
 
     /// Each node draws its timeout when it starts. About half of all pairs fall on the same tick.
@@ -86,9 +91,10 @@ mod in_0_10 {
     use super::{run, schedules};
 
     #[test]
-    fn a_restarted_leader_makes_the_cluster_lose_an_acknowledged_write() {
-        run(schedules::leader_restarts::<V0_10>(true)).assert(Some(0), &["has-led", "linearizability"]);
-        run(schedules::leader_restarts::<V0_10>(false)).assert(Some(1), &[]);
+    fn a_restarted_leader_loses_no_acknowledged_write() {
+        for restores_leader in [false, true] {
+            run(schedules::leader_restarts::<V0_10>(restores_leader)).assert(Some(1), &[]);
+        }
     }
 
     #[test]
@@ -97,17 +103,17 @@ mod in_0_10 {
     }
 
     #[test]
-    fn a_removed_leader_panics_at_the_next_membership_change() {
-        super::assert_removed_leader_panics::<V0_10>();
+    fn a_removed_leader_withstands_the_next_membership_change() {
+        for pause in [1, 1000] {
+            run(schedules::removed_leader_adds_learner::<V0_10>(pause)).assert(Some(0), &[]);
+        }
     }
 
     #[test]
-    fn a_snapshot_that_ends_inside_the_log_causes_a_panic() {
-        let outcome = run(schedules::snapshot_behind_log::<V0_10>(true));
-        outcome.assert(None, &["panic"]);
-        let message = "expect submitted:(by:<T1-N1:Q>, T1-N1.3) < new_submitted:(by:<T1-N1:Q>, T1-N1.2)";
-        assert_eq!(outcome.failure.unwrap(), format!("raft_state/io_state/io_progress.rs: {message}"));
-        run(schedules::snapshot_behind_log::<V0_10>(false)).assert(Some(0), &[]);
+    fn a_snapshot_that_ends_inside_the_log_is_harmless() {
+        for is_ahead in [false, true] {
+            run(schedules::snapshot_behind_log::<V0_10>(is_ahead)).assert(Some(0), &[]);
+        }
     }
 
     #[test]
@@ -119,7 +125,7 @@ mod in_0_10 {
 
     #[test]
     fn a_leader_is_elected_after_a_removed_leader_restarts() {
-        assert_eq!(run(schedules::removed_leader_restarts::<V0_10>(false)).answer, Some(0));
+        run(schedules::removed_leader_restarts::<V0_10>(false)).assert(Some(0), &[]);
     }
 }
 
@@ -131,12 +137,4 @@ fn assert_truncation_splits_the_cluster<N: Node>() {
     let (outcome, leaders) = run(schedules::truncation_before_snapshot::<N>(false));
     outcome.assert(Some(2), &["entry-conflicts"]);
     assert_eq!(leaders, [1]);
-}
-
-fn assert_removed_leader_panics<N: Node>() {
-    let outcome = run(schedules::removed_leader_adds_learner::<N>(1));
-    outcome.assert(Some(0), &["panic"]);
-    let message = "Only leader is allowed to call update_effective_membership()";
-    assert_eq!(outcome.failure.unwrap(), format!("engine/handler/replication_handler/mod.rs: {message}"));
-    run(schedules::removed_leader_adds_learner::<N>(1000)).assert(Some(0), &[]);
 }

@@ -30,7 +30,7 @@ fn repeats(run: impl Fn(u64) -> Run) {
         let (one, same, other) = (run(seed), run(seed), run(seed + 1));
         assert!(one.trace == same.trace, "the runs of seed {seed} differ");
         assert_eq!((one.counts, one.settled), (same.counts, same.settled));
-        assert!(one.trace != other.trace);
+        assert_ne!(one.trace, other.trace);
     }
 }
 
@@ -67,6 +67,11 @@ mod v0_10 {
     #[test]
     fn correct_nodes_withstand_all_faults() {
         withstands_all_faults(run, &[]);
+    }
+
+    #[test]
+    fn a_leader_may_remove_itself() {
+        withstands_all_faults(|seed| Simulation::new().removes_leaders().run_0_10(Sample::default(), seed), &[]);
     }
 
     #[test]

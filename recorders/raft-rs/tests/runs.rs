@@ -27,7 +27,7 @@ fn correct_nodes_withstand_all_faults() {
     assert!(in_runs(|counts| counts.interrupted_writes) > 2 * many);
     assert!(in_runs(|counts| counts.changes) > most);
     assert!(in_runs(|counts| counts.restored) > many);
-    assert!(in_runs(|counts| counts.answered) == all.len());
+    assert_eq!(in_runs(|counts| counts.answered), all.len());
 }
 
 #[test]
@@ -36,5 +36,5 @@ fn a_seed_decides_the_whole_run() {
     let (one, same, other) = (run(7), run(7), run(8));
     assert!(one.trace == same.trace, "the runs of a seed differ");
     assert_eq!((one.counts, one.settled), (same.counts, same.settled));
-    assert!(one.trace != other.trace);
+    assert_ne!(one.trace, other.trace);
 }

@@ -69,14 +69,10 @@ impl<D: Driver> Cluster<D> {
         hosts: Option<Hosts>,
         trace: &Trace,
     ) -> Self {
-        let Simulation { removes_leaders, leads_on, .. } = *simulation;
+        let Simulation { removes_leaders, .. } = *simulation;
         let mut rng = schedule.rng(Purpose::Settings, &[]);
-        let settings = Settings {
-            times,
-            entries_in_message: 1 + rng.below(20),
-            snapshots: [10 + rng.below(40), rng.below(10)],
-            leads_on,
-        };
+        let settings =
+            Settings { times, entries_in_message: 1 + rng.below(20), snapshots: [10 + rng.below(40), rng.below(10)] };
         let latency = Rates { delay: 1 + rng.below(times.heartbeat * 3 / 5), ..Rates::default() };
         Self {
             driver: Arc::new(driver),
@@ -193,7 +189,7 @@ impl<D: Driver> Cluster<D> {
 
     /// Crashes the nodes whose store has stopped in the middle of a call.
     async fn crash_doomed(&mut self) {
-        for id in self.hosts.as_ref().map(Hosts::doomed).unwrap_or_default() {
+        for id in self.hosts.as_ref().map_or_default(Hosts::doomed) {
             self.crash(id).await;
         }
     }

@@ -3,14 +3,13 @@
 use super::{last, openraft, vote};
 use crate::message::Message;
 use openraft::RaftTypeConfig;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRequest, VoteResponse};
 use openraft::type_config::alias::{LogIdOf, VoteOf};
 use serde_json::Value;
 
 /// A request to append entries, with what is needed to record its response.
 pub(super) struct Append {
     pub(super) request: Message,
-    pub(super) last: u64,
     term: Value,
 }
 
@@ -19,17 +18,14 @@ impl Append {
         let (term, previous, entries) = (vote::<C>(&rpc.vote).term, rpc.prev_log_id.as_ref(), rpc.entries.len());
         let commit = rpc.leader_commit.as_ref().map(last::<C>);
         let request = Message::append_entries(&term, previous.map(last::<C>), entries, commit);
-        Self { request, last: index::<C>(previous) + entries as u64, term }
+        Self { request, term }
     }
 
-    pub(super) fn response<C: RaftTypeConfig>(&self, response: &AppendEntriesResponse<C>) -> Message {
+    pub(super) fn response<C: RaftTypeConfig>(&self, response: &AppendResult<C>) -> Message {
         match response {
-            AppendEntriesResponse::Success => Message::append_response(&self.term, Some(self.last)),
-            AppendEntriesResponse::PartialSuccess(id) => {
-                Message::append_response(&self.term, Some(index::<C>(id.as_ref())))
-            }
-            AppendEntriesResponse::Conflict => Message::append_response(&self.term, None),
-            AppendEntriesResponse::HigherVote(higher) => Message::append_response(&vote::<C>(higher).term, None),
+            Ok(matched) => Message::append_response(&self.term, Some(index::<C>(matched.as_ref()))),
+            Err(AppendError::Conflict { .. }) => Message::append_response(&self.term, None),
+            Err(AppendError::HigherVote(higher)) => Message::append_response(&vote::<C>(higher).term, None),
         }
     }
 }
@@ -39,7 +35,7 @@ pub(super) fn request_vote<C: RaftTypeConfig>(rpc: &VoteRequest<C>) -> Message {
 }
 
 pub(super) fn vote_response<C: RaftTypeConfig>(asked: &VoteOf<C>, response: &VoteResponse<C>) -> Message {
-    Message::vote_response(&vote::<C>(&response.vote).term, response.vote_granted && response.is_granted_to(asked))
+    Message::vote_response(&vote::<C>(&response.vote).term, response.is_granted_to(asked))
 }
 
 pub(super) fn install_snapshot<C: RaftTypeConfig>(of: &VoteOf<C>, included: Option<&LogIdOf<C>>) -> Message {
@@ -54,6 +50,6 @@ pub(super) fn snapshot_response<C: RaftTypeConfig>(
     Message::append_response(&vote::<C>(response).term, (response == of).then(|| index::<C>(included)))
 }
 
-pub(super) fn index<C: RaftTypeConfig>(id: Option<&LogIdOf<C>>) -> u64 {
+fn index<C: RaftTypeConfig>(id: Option<&LogIdOf<C>>) -> u64 {
     id.map_or(0, |id| id.index + 1)
 }

@@ -1,6 +1,6 @@
 //! The network of a node.
 
-use super::messages::{self, Append, index};
+use super::messages::{self, Append};
 use super::{openraft, vote};
 use crate::faults::Fate;
 use crate::message::Message;
@@ -13,8 +13,8 @@ use openraft::network::{
     RaftNetworkV2,
 };
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
@@ -109,7 +109,7 @@ where
         &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<StreamAppendResult<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
         let mut answers = self.inner.stream_append(stream::iter([rpc]), option).await?;
         answers.next().await.unwrap_or_else(|| Err(NetworkError::from_string("the stream has no answer").into()))
     }
@@ -127,19 +127,14 @@ where
         &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
         let append = Append::of(&rpc);
         let fate = self.sends(&append.request).await?;
         if fate.is_duplicated {
             self.pass_on(rpc.clone(), option.clone()).await.ok();
             self.recorder.lives().await;
         }
-        let answer = match self.pass_on(rpc, option).await? {
-            Ok(id) if index::<C>(id.as_ref()) == append.last => AppendEntriesResponse::Success,
-            Ok(id) => AppendEntriesResponse::PartialSuccess(id),
-            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(StreamAppendError::HigherVote(higher)) => AppendEntriesResponse::HigherVote(higher),
-        };
+        let answer = self.pass_on(rpc, option).await?;
         self.receives(&append.response(&answer), fate).await?;
         Ok(answer)
     }
@@ -180,11 +175,9 @@ where
             let (vote, prev_log_id) = (of.clone(), included.clone());
             let probe = AppendEntriesRequest { vote, prev_log_id, entries: Vec::new(), leader_commit: None };
             let probe = RaftNetworkV2::append_entries(self, probe, option.clone());
-            match C::timeout(option.hard_ttl(), probe).await.map_err(|_| lost::<C>())?.map_err(|_| lost::<C>())? {
-                AppendEntriesResponse::HigherVote(higher) => return Ok(SnapshotResponse::new(higher)),
-                // The follower has all entries of the snapshot. It would panic if it got the snapshot as well.
-                AppendEntriesResponse::Success => return Ok(SnapshotResponse::new(of)),
-                AppendEntriesResponse::PartialSuccess(_) | AppendEntriesResponse::Conflict => {}
+            let answer = C::timeout(option.hard_ttl(), probe).await.map_err(|_| lost::<C>())?;
+            if let Err(AppendError::HigherVote(higher)) = answer.map_err(|_| lost::<C>())? {
+                return Ok(SnapshotResponse::new(higher));
             }
         }
         let fate = self.sends(&messages::install_snapshot::<C>(&of, included.as_ref())).await?;

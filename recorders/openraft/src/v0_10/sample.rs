@@ -69,7 +69,7 @@ impl super::Store for Sample {
 
     async fn open(&self, id: u64, _: &Path) -> Result<(SampleLog, SampleMachine), Box<dyn Error>> {
         let disk = self.disk(id);
-        Ok((SampleLog(disk.clone()), SampleMachine::open(&disk)))
+        Ok((SampleLog::open(&disk), SampleMachine::open(&disk)))
     }
 
     async fn crash(&self, id: u64) {
@@ -95,7 +95,7 @@ impl System for Sample {
         let disk = self.disk(id);
         let machine = SampleMachine::open(&disk);
         self.machines.lock().unwrap_or_else(PoisonError::into_inner).insert(id, machine.clone());
-        (recorder.log(SampleLog(disk)), recorder.state_machine(machine, SampleMachine::digest))
+        (recorder.log(SampleLog::open(&disk)), recorder.state_machine(machine, SampleMachine::digest))
     }
 
     fn crash(&self, id: u64) {

@@ -5,7 +5,7 @@ use super::{openraft, vote};
 use crate::message::Message;
 use crate::wrapped::Server;
 use openraft::errors::{Fatal, RaftError};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
 use openraft::storage::RaftStateMachine;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{Raft, RaftTypeConfig};
@@ -14,7 +14,7 @@ use serde_json::Value;
 #[expect(clippy::missing_errors_doc, reason = "the errors are those of the methods of `Raft`")]
 impl<C: RaftTypeConfig, M: RaftStateMachine<C>> Server<Raft<C, M>> {
     /// Calls [`Raft::append_entries`].
-    pub async fn append_entries(&self, rpc: AppendEntriesRequest<C>) -> Result<AppendEntriesResponse<C>, RaftError<C>> {
+    pub async fn append_entries(&self, rpc: AppendEntriesRequest<C>) -> Result<AppendResult<C>, RaftError<C>> {
         let (from, append) = (sender::<C>(&rpc.vote), Append::of(&rpc));
         self.recorder.is_called(&from, &append.request).await;
         let response = self.raft.append_entries(rpc).await?;

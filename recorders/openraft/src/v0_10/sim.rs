@@ -2,14 +2,16 @@
 
 mod watch;
 
-use super::openraft;
+use super::{Majorities, openraft};
 use crate::Recorder;
 use crate::sim::{Driver, Node, Peers, Run, Settings, Simulation, random};
+use openraft::entry::RaftPayload;
+use openraft::impls::{ChangeMembers, Membership};
 use openraft::network::NetSnapshot;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
+use openraft::type_config::alias;
 use openraft::{
-    AsyncRuntime, Config, OptionalSend, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy,
-    TokioRuntime,
+    AsyncRuntime, Config, OptionalSend, Raft, RaftNetworkFactory, ServerState, SnapshotPolicy, TokioRuntime,
 };
 use proofmark_conform::sim::SimRng;
 use rand_0_10::SeedableRng;
@@ -22,6 +24,22 @@ use std::time::Duration;
 /// A node of a system.
 pub type NodeOf<S> = Raft<<S as System>::Config, <S as System>::Machine>;
 
+/// Types of openraft that a simulation can run: node IDs and terms are `u64`, and memberships and their changes are
+/// openraft's defaults.
+///
+/// It is implemented for all such types.
+pub trait Simulated:
+    Majorities<NodeId = u64, Node: Default, Term = u64, Entry: Clone, MembershipEdit = Changes<Self>>
+{
+}
+
+impl<C> Simulated for C where
+    C: Majorities<NodeId = u64, Node: Default, Term = u64, Entry: Clone, MembershipEdit = Changes<C>>
+{
+}
+
+type Changes<C> = ChangeMembers<u64, alias::NodeOf<C>>;
+
 /// A system to simulate: the parts around openraft that its user writes, and what its clients ask.
 ///
 /// Its storage runs on the simulation's clock, without delays, and must not wait for threads. To check a storage, use
@@ -29,7 +47,7 @@ pub type NodeOf<S> = Raft<<S as System>::Config, <S as System>::Machine>;
 pub trait System: Send + Sync + 'static {
     /// The types of openraft. Its `AsyncRuntime` should be [`SeededRuntime`]; with another one, the seed decides the
     /// faults alone.
-    type Config: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64, Entry: Clone>;
+    type Config: Simulated;
     /// The log, wrapped by a [`Recorder`].
     type Log: RaftLogStorage<Self::Config>;
     /// The state machine, wrapped too.
@@ -98,7 +116,6 @@ impl<S: System> Driver for Driven<S> {
             max_payload_entries: settings.entries_in_message,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(settings.snapshots[0]),
             max_in_snapshot_log_to_keep: settings.snapshots[1],
-            enable_leader_restore: Some(settings.leads_on),
             ..Config::default()
         };
         let (log, machine) = self.0.open(id, recorder);
@@ -127,7 +144,7 @@ impl<S: System> Driver for Driven<S> {
     }
 }
 
-impl<C: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64>, M: RaftStateMachine<C>> Node for Raft<C, M> {
+impl<C: Simulated, M: RaftStateMachine<C>> Node for Raft<C, M> {
     fn leads(&self) -> Option<u64> {
         use openraft::async_runtime::WatchReceiver;
         let metrics = self.metrics();
@@ -145,9 +162,19 @@ impl<C: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64>, M: RaftStateMac
         self.initialize(members.collect::<BTreeMap<_, _>>()).await.ok();
     }
 
+    /// Goes through a joint configuration of the latest voters and the new ones. `change_membership` alone may skip it,
+    /// or join three sets of voters. Both are safe, but the rules of Raft do not cover them.
     async fn change(&self, members: BTreeSet<u64>, keeps_learners: bool) -> bool {
+        let mut current = None;
         for id in &members {
-            if self.add_learner(*id, C::Node::default(), false).await.is_err() {
+            let Ok(added) = self.add_learner(*id, C::Node::default(), false).await else { return false };
+            current = added.membership;
+        }
+        let Some(current) = current else { return false };
+        if let Some(voters) = current.get_joint_config().last().filter(|voters| **voters != members) {
+            let nodes: BTreeMap<_, _> = current.nodes().map(|(id, node)| (*id, node.clone())).collect();
+            let joint = Membership::new(vec![voters.clone(), members.clone()], nodes).expect("all voters are nodes");
+            if self.append_membership(joint, C::Payload::blank(), []).await.is_err() {
                 return false;
             }
         }

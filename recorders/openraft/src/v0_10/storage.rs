@@ -1,6 +1,6 @@
 //! The storage of a node.
 
-use super::{entry, last, openraft, vote, voters};
+use super::{Majorities, entry, last, openraft, vote, voters};
 use crate::recorder::{Entry, Read};
 use crate::wrapped::{LogStore, StateMachine};
 use futures_util::{Stream, StreamExt};
@@ -8,11 +8,11 @@ use openraft::entry::RaftEntry;
 use openraft::storage::{EntryResponder, IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
-use openraft::{LogState, OptionalSend, RaftLogReader, RaftTypeConfig};
+use openraft::{LogState, OptionalSend, RaftLogReader};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> {
+impl<C: Majorities, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> {
     type LogReader = S::LogReader;
 
     async fn get_log_state(&mut self) -> Result<LogState<C>, io::Error> {
@@ -91,7 +91,7 @@ impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> 
     }
 }
 
-impl<C: RaftTypeConfig, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMachine<S> {
+impl<C: Majorities, S: RaftStateMachine<C>> RaftStateMachine<C> for StateMachine<S> {
     type SnapshotData = S::SnapshotData;
     type SnapshotBuilder = S::SnapshotBuilder;
 

@@ -4,7 +4,7 @@ mod hosted;
 mod router;
 
 use super::openraft;
-use super::sim::SeededRuntime;
+use super::sim::{SeededRuntime, Simulated};
 use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun, Times};
 use crate::{Recorder, StateMachine};
 use hosted::Machine;
@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// Your storage, for [`Simulation::assert_store_0_10`]. One value serves all nodes of a run.
 pub trait Store: Send + Sync + 'static {
     /// Your types of openraft.
-    type Types: RaftTypeConfig<NodeId = u64, Node: Default, Term = u64, Entry: Clone>;
+    type Types: Simulated;
     /// Your log.
     type Log: RaftLogStorage<Self::Types>;
     /// Your state machine.
@@ -104,6 +104,8 @@ impl<C: RaftTypeConfig> RaftTypeConfig for Seeded<C> {
     type Term = C::Term;
     type LeaderId = C::LeaderId;
     type Vote = C::Vote;
+    type Membership = C::Membership;
+    type MembershipEdit = C::MembershipEdit;
     type Payload = C::Payload;
     type Entry = C::Entry;
     type AsyncRuntime = SeededRuntime;

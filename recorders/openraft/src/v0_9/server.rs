@@ -11,7 +11,11 @@ use openraft::raft::{
 use openraft::{NodeId, Raft, RaftTypeConfig, Snapshot, Vote};
 use serde_json::Value;
 
-#[expect(clippy::missing_errors_doc, reason = "the errors are those of the methods of `Raft`")]
+#[expect(
+    clippy::missing_errors_doc,
+    clippy::result_large_err,
+    reason = "the errors are those of the methods of `Raft`"
+)]
 impl<C: RaftTypeConfig> Server<Raft<C>> {
     /// Calls [`Raft::append_entries`].
     pub async fn append_entries(

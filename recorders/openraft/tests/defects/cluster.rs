@@ -28,6 +28,9 @@ pub(super) struct Cluster<N: Node> {
 pub(super) trait Node: Clone + Send + 'static {
     type Sample: 'static;
 
+    /// Whether the removal of one voter goes through a joint configuration.
+    const REMOVES_IN_TWO_STEPS: bool;
+
     /// Returns the sample storage, which calls [`on_write`].
     fn sample() -> Self::Sample;
 

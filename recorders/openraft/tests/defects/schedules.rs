@@ -121,11 +121,11 @@ pub(super) async fn purge_before_snapshot<N: Node>(crashes_after_purge: bool, ha
 /// Writes a fresh register at node 2.
 pub(super) async fn removed_leader_restarts<N: Node>(is_replicated: bool) -> Outcome {
     let mut cluster = Cluster::<N>::new(&[1, 2], Settings { has_election_timers: true, ..Settings::default() }).await;
-    let joint = cluster.status(1).last_index + 1;
-    cluster.deliver(move |message| is_replicated || message.appends_up_to(joint));
+    let before_final = cluster.status(1).last_index + u64::from(N::REMOVES_IN_TWO_STEPS);
+    cluster.deliver(move |message| is_replicated || message.appends_up_to(before_final));
     cluster.begin_call(1, Call::ChangeVoters { voters: &[2], retain: false });
     wait(100).await;
-    assert_eq!([1, 2].map(|id| cluster.status(id).last_index > joint), [true, is_replicated]);
+    assert_eq!([1, 2].map(|id| cluster.status(id).last_index > before_final), [true, is_replicated]);
     cluster.restart(1).await;
     cluster.deliver(|_| true);
     wait(10_000).await;
@@ -195,7 +195,8 @@ pub(super) async fn snapshot_behind_log<N: Node>(is_ahead: bool) -> Outcome {
 
 /// The leader crashes after it has sent entry 2, but before its own disk has it. It restarts at once.
 ///
-/// Sets a register to 1 at that node, stops it, and reads the register at the next leader.
+/// Sets a register to 1 at that node if it leads again, or else at node 3. Stops the leader, and reads the register at
+/// the next one.
 #[cfg(feature = "v0_10")]
 pub(super) async fn leader_restarts<N: Node>(restores_leader: bool) -> Outcome {
     let mut cluster = Cluster::<N>::new(&[1, 2, 3], Settings { restores_leader, ..Settings::default() }).await;
@@ -208,7 +209,7 @@ pub(super) async fn leader_restarts<N: Node>(restores_leader: bool) -> Outcome {
     cluster.restart(1).await;
     assert_eq!([2, 3].map(|id| cluster.status(id).last_index), [2, 2]);
     wait(1000).await;
-    let leader = if restores_leader { 1 } else { 3 };
+    let leader = if cluster.status(1).is_leader { 1 } else { 3 };
     assert!(cluster.elect(leader).await);
     assert_eq!(cluster.write(leader, 0, 1).await, Some(0));
     cluster.crash(leader);

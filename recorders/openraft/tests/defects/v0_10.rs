@@ -5,7 +5,7 @@ use super::network::{Connection, Failure, Kind, Network};
 use openraft_0_10::async_runtime::WatchReceiver;
 use openraft_0_10::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft_0_10::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
-use openraft_0_10::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
+use openraft_0_10::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
 use openraft_0_10::type_config::alias::{SnapshotOf, VoteOf};
 use openraft_0_10::{BasicNode, Config, OptionalSend};
 use proofmark_openraft::Recorder;
@@ -18,6 +18,8 @@ pub(super) type V0_10 = NodeOf<Sample>;
 
 impl Node for V0_10 {
     type Sample = Sample;
+
+    const REMOVES_IN_TWO_STEPS: bool = false;
 
     fn sample() -> Sample {
         Sample::with(|write| {
@@ -98,7 +100,7 @@ impl RaftNetworkV2<Types> for Connection<V0_10> {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let last = request.entries.last().map(|entry| entry.log_id.index);
         let kind = Kind::Append { last, commit: request.leader_commit.map(|id| id.index) };
         self.send(kind, |node| async move { node.append_entries(request).await }).await.map_err(error)

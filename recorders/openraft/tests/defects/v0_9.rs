@@ -21,6 +21,8 @@ pub(super) type V0_9 = Raft<Types>;
 impl Node for V0_9 {
     type Sample = Sample;
 
+    const REMOVES_IN_TWO_STEPS: bool = true;
+
     fn sample() -> Sample {
         let write = |write: &mut Write| {
             match write {

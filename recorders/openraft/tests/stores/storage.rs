@@ -167,7 +167,7 @@ impl RaftSnapshotBuilder<Types> for Storage {
             tokio::task::yield_now().await;
             state = self.state();
         }
-        let snapshot_id = last_log_id.map(|id| id.to_string()).unwrap_or_default();
+        let snapshot_id = last_log_id.map_or_default(|id| id.to_string());
         let built = (Meta { last_log_id, last_membership, snapshot_id }, state);
         self.disk.write(vec![put("snapshot", &built)]).await;
         Ok(snapshot(built))

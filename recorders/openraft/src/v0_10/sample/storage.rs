@@ -67,18 +67,32 @@ impl Files for Contents {
 
 /// The log of a node.
 #[derive(Clone)]
-pub struct SampleLog(pub(super) Disk<Contents>);
+pub struct SampleLog {
+    disk: Disk<Contents>,
+    /// How often the disk had crashed when the log was opened.
+    crashes: u64,
+}
+
+impl SampleLog {
+    pub(super) fn open(disk: &Disk<Contents>) -> Self {
+        Self { disk: disk.clone(), crashes: disk.crashes() }
+    }
+}
 
 impl RaftLogReader<Types> for SampleLog {
     async fn try_get_log_entries<B: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: B,
     ) -> Result<Vec<EntryOf<Types>>, io::Error> {
-        Ok(self.0.read(|files| files.log.range(range).map(|(_, entry)| entry.clone()).collect()))
+        // A replication task outlives the crash of its node, and must not see what the restarted node has purged.
+        if self.disk.crashes() > self.crashes {
+            std::future::pending::<()>().await;
+        }
+        Ok(self.disk.read(|files| files.log.range(range).map(|(_, entry)| entry.clone()).collect()))
     }
 
     async fn read_vote(&mut self) -> Result<Option<VoteOf<Types>>, io::Error> {
-        Ok(self.0.read(|files| files.vote))
+        Ok(self.disk.read(|files| files.vote))
     }
 }
 
@@ -86,7 +100,7 @@ impl RaftLogStorage<Types> for SampleLog {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>, io::Error> {
-        Ok(self.0.read(|files| {
+        Ok(self.disk.read(|files| {
             let last = files.log.last_key_value().map(|(_, entry)| entry.log_id);
             LogState { last_purged_log_id: files.purged, last_log_id: last.or(files.purged) }
         }))
@@ -97,17 +111,17 @@ impl RaftLogStorage<Types> for SampleLog {
     }
 
     async fn save_vote(&mut self, vote: &VoteOf<Types>) -> Result<(), io::Error> {
-        self.0.write(Write::Vote(*vote));
+        self.disk.write(Write::Vote(*vote));
         Ok(())
     }
 
     async fn save_committed(&mut self, committed: Option<Id>) -> Result<(), io::Error> {
-        self.0.write(Write::Committed(committed));
+        self.disk.write(Write::Committed(committed));
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Result<Option<Id>, io::Error> {
-        Ok(self.0.read(|files| files.committed))
+        Ok(self.disk.read(|files| files.committed))
     }
 
     async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> Result<(), io::Error>
@@ -115,7 +129,7 @@ impl RaftLogStorage<Types> for SampleLog {
         I: IntoIterator<Item = EntryOf<Types>> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let sync = self.0.write_late(Write::Append(entries.into_iter().collect()));
+        let sync = self.disk.write_late(Write::Append(entries.into_iter().collect()));
         let late = Duration::from_millis(random() % 20);
         tokio::spawn(async move {
             tokio::time::sleep(late).await;
@@ -126,12 +140,12 @@ impl RaftLogStorage<Types> for SampleLog {
     }
 
     async fn truncate_after(&mut self, kept: Option<Id>) -> Result<(), io::Error> {
-        self.0.write(Write::Truncate(kept.map_or(0, |id| id.index + 1)));
+        self.disk.write(Write::Truncate(kept.map_or(0, |id| id.index + 1)));
         Ok(())
     }
 
     async fn purge(&mut self, id: Id) -> Result<(), io::Error> {
-        self.0.write(Write::Purge(id));
+        self.disk.write(Write::Purge(id));
         Ok(())
     }
 }

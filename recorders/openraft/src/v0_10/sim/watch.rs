@@ -1,4 +1,4 @@
-//! Watched values that wake their receivers in order. tokio wakes them in a random one, so a seed would not repeat a run.
+//! Watched values that wake their receivers in order. tokio wakes them in a random one, so a seed would not repeat.
 
 use super::openraft;
 use openraft::async_runtime::watch::{RecvError, SendError, Watch, WatchReceiver, WatchSender};

@@ -97,8 +97,7 @@ impl<C: RaftTypeConfig, L: RaftLogStorage<C>> RaftLogStorage<Seeded<C>> for Host
         self.call(Method::ReadLog, |mut log, _| async move { log.read_committed().await }).await
     }
 
-    /// The call includes the flush, which may wait for a thread too. So a leader sends only entries that it has
-    /// flushed.
+    /// The call includes the flush, which may wait for a thread too.
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Seeded<C>>) -> io::Result<()>
     where
         I: IntoIterator<Item = C::Entry> + OptionalSend,

@@ -5,7 +5,7 @@ use crate::Server;
 use crate::sim::{Hosts, Peers};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
 use openraft::storage::RaftStateMachine;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{OptionalSend, Raft, RaftTypeConfig};
@@ -54,7 +54,7 @@ impl<C: RaftTypeConfig, M: RaftStateMachine<C>> RaftNetworkV2<C> for Route<C, M>
         &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
         Ok(self.ask(&option, |server| async move { server.append_entries(rpc).await }).await?)
     }
 
