@@ -202,17 +202,26 @@ impl Configuration {
         has_majority(&self.voters) && (self.outgoing.is_empty() || has_majority(&self.outgoing))
     }
 
-    /// Returns whether every quorum has a server in common with every quorum of the next configuration.
-    pub(crate) fn overlaps(&self, next: &Self) -> bool {
-        let is_joint = !self.outgoing.is_empty() || !next.outgoing.is_empty();
-        let differ = self.voters.union(&next.voters).len() - self.voters.intersection(&next.voters).len();
-        self.shares_part(next) || !is_joint && differ <= 1
+    /// Returns whether a set of its voters and one of the next configuration have no disjoint majorities. Every quorum
+    /// then has a server in common with every quorum of the next configuration.
+    pub fn overlaps(&self, next: &Self) -> bool {
+        let majority = |voters: &BitSet| voters.len() / 2 + 1;
+        let overlap = |old: &BitSet, new: &BitSet| {
+            let servers = old.union(new).len();
+            // A cluster without voters gets its first ones one at a time.
+            if old.is_empty() || new.is_empty() { servers <= 1 } else { majority(old) + majority(new) > servers }
+        };
+        self.parts().iter().any(|old| next.parts().iter().any(|new| overlap(old, new)))
     }
 
     /// Returns whether a quorum of either configuration has a majority of the same voters.
     pub(crate) fn shares_part(&self, next: &Self) -> bool {
-        let parts = |all: &Self| [all.voters, if all.outgoing.is_empty() { all.voters } else { all.outgoing }];
-        parts(self).iter().any(|part| parts(next).contains(part))
+        self.parts().iter().any(|part| next.parts().contains(part))
+    }
+
+    /// Returns the sets of which a quorum has a majority. They are equal unless the configuration is joint.
+    fn parts(&self) -> [BitSet; 2] {
+        [self.voters, if self.outgoing.is_empty() { self.voters } else { self.outgoing }]
     }
 }
 

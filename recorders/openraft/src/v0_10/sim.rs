@@ -162,8 +162,8 @@ impl<C: Simulated, M: RaftStateMachine<C>> Node for Raft<C, M> {
         self.initialize(members.collect::<BTreeMap<_, _>>()).await.ok();
     }
 
-    /// Goes through a joint configuration of the latest voters and the new ones. `change_membership` alone may skip it,
-    /// or join three sets of voters. Both are safe, but the rules of Raft do not cover them.
+    /// After an unfinished change, this first joins the latest voters and the new ones. `change_membership` alone may
+    /// then join three sets of voters, which a trace cannot describe.
     async fn change(&self, members: BTreeSet<u64>, keeps_learners: bool) -> bool {
         let mut current = None;
         for id in &members {
@@ -171,7 +171,9 @@ impl<C: Simulated, M: RaftStateMachine<C>> Node for Raft<C, M> {
             current = added.membership;
         }
         let Some(current) = current else { return false };
-        if let Some(voters) = current.get_joint_config().last().filter(|voters| **voters != members) {
+        if let [_, voters] = &current.get_joint_config()[..]
+            && *voters != members
+        {
             let nodes: BTreeMap<_, _> = current.nodes().map(|(id, node)| (*id, node.clone())).collect();
             let joint = Membership::new(vec![voters.clone(), members.clone()], nodes).expect("all voters are nodes");
             if self.append_membership(joint, C::Payload::blank(), []).await.is_err() {

@@ -3,6 +3,8 @@
 use proofmark_conform::external_trace::{Input, Traces};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_mapping_raft_traces::RaftTraces;
+use proofmark_model_raft_rules::Configuration;
+use proofmark_vocabulary::BitSet;
 use serde_json::{Value, json};
 
 /// Returns the evidence against a trace, if there is any.
@@ -218,6 +220,18 @@ fn members_can_change_in_two_steps() {
     };
     assert_eq!(with(json!([["c"], ["a", "b", "c"]])), None);
     assert_eq!(with(json!(["c"])).as_deref(), Some("majorities-overlap"));
+}
+
+#[test]
+fn members_can_change_in_one_step_unless_two_majorities_are_disjoint() {
+    let sets: Vec<BitSet> = (1..64_usize).map(|bits| (0..6).filter(|node| bits >> node & 1 == 1).collect()).collect();
+    let quorums = |configuration: Configuration| sets.iter().filter(move |set| configuration.is_quorum(set));
+    for old in sets.iter().copied().map(Configuration::of) {
+        for new in sets.iter().copied().map(Configuration::of) {
+            let overlap = quorums(old).all(|one| quorums(new).all(|other| !one.intersection(other).is_empty()));
+            assert_eq!(old.overlaps(&new), overlap, "{old:?} and {new:?}");
+        }
+    }
 }
 
 #[test]
