@@ -119,5 +119,5 @@ fn is_memory_short() -> Result<bool> {
 /// Returns the total size of the files under `directory`. Skips those that the child deletes meanwhile.
 fn size_of_files(directory: &Path) -> u64 {
     let entries = WalkDir::new(directory).into_iter().filter_map(|entry| entry.ok()?.metadata().ok());
-    entries.filter(std::fs::Metadata::is_file).map(|file| file.len()).sum()
+    entries.filter(walkdir::Metadata::is_file).map(|file| file.len()).sum()
 }

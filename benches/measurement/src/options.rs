@@ -94,5 +94,5 @@ pub fn chosen<V: ValueEnum + Copy + PartialEq>(only: &[V]) -> Vec<V> {
 
 /// Returns the name of a value on the command line and in the output.
 pub fn name(value: &impl ValueEnum) -> String {
-    value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    value.to_possible_value().map_or_default(|value| value.get_name().to_owned())
 }

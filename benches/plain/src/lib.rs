@@ -11,6 +11,8 @@ mod run;
 
 use anyhow::{Result, ensure};
 use clap::Parser;
+#[cfg(debug_assertions)]
+use mimalloc as _;
 use proofmark_measurement::options::{Parts, Runs, chosen, name};
 use proofmark_measurement::{Measurement, child, json, print_line};
 use proofmark_vocabulary::Checkable;

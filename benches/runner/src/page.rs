@@ -82,7 +82,7 @@ fn bar<'a>(group: &Group<'a>, member: &'a Measurement, change: Option<&'a Change
         extent: [member.low, member.median, member.high].map(|value| (value / group.scale() * 1e3).round() / 10.0),
         median: figure(member.median),
         range: format!("{} to {}", figure(member.low), figure(member.high)),
-        lead: lead.map(|lead| format!("{}×", figure(lead))).unwrap_or_default(),
+        lead: lead.map_or_default(|lead| format!("{}×", figure(lead))),
         change: change.and_then(|change| match change.verdict {
             Verdict::Regression => Some(("worse", change.evidence.as_str())),
             Verdict::Improvement => Some(("better", change.evidence.as_str())),
