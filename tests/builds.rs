@@ -87,7 +87,7 @@ fn loom_adds_few_crates() {
 #[test]
 fn the_explorer_of_a_test_builds_only_what_it_needs() {
     let built = crates("-p proofmark-testing --features explorer --edges normal,build");
-    assert!(count(&built) <= MAX_CRATES + 70, "{built:#?}");
+    assert!(count(&built) <= MAX_CRATES + 75, "{built:#?}");
     assert_lacks(&built, &["proofmark-harness", "proofmark-faults", "proofmark-report"]);
     assert_lacks(&built, &["cc", "clap", "regex", "utoipa"]);
 }

@@ -32,11 +32,8 @@ jobs:
             ~/.cargo/registry
             ~/.npm
             target/tools
-            target/**/debug/.fingerprint
-            target/**/debug/build
-            target/**/debug/deps/lib*
-            target/**/debug/deps/*.d
-            !target/**/debug/deps/libproofmark*
+            target/**/debug/build/*
+            !target/**/debug/build/proofmark*
           key: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}
           restore-keys: ci-${{ matrix.job }}-${{ runner.os }}-${{ hashFiles('rust-toolchain.toml', '.ci/tools.sh') }}-
       - if: matrix.job == 'browser'

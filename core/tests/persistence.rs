@@ -20,16 +20,20 @@ fn there_is_no_way_to_the_outputs_but_release() {
 
 /// Checks a program against the newest build of this crate, and returns the compiler's messages.
 fn compile(program: &Path) -> String {
-    let libraries = env::current_exe().unwrap().with_file_name("");
+    // Cargo puts each build of a crate into `build/PACKAGE/HASH/out`.
+    let test = env::current_exe().unwrap();
+    let entries = |directory: &Path| fs::read_dir(directory).into_iter().flatten().map(|entry| entry.unwrap().path());
+    let packages = entries(test.ancestors().nth(4).unwrap());
+    let outputs: Vec<_> = packages.flat_map(|package| entries(&package)).map(|build| build.join("out")).collect();
     let is_ours = |path: &PathBuf| {
         path.extension().is_some_and(|extension| extension == "rlib")
             && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("libproofmark_core-"))
     };
-    let ours = fs::read_dir(&libraries).unwrap().map(|entry| entry.unwrap().path()).filter(is_ours);
+    let ours = outputs.iter().flat_map(|output| entries(output)).filter(is_ours);
     let newest = ours.max_by_key(|path| path.metadata().unwrap().modified().unwrap()).expect("the crate is built");
     let output = Command::new(Path::new(env!("CARGO")).with_file_name("rustc"))
         .args(["--edition=2024", "--emit=metadata", "--out-dir", env!("CARGO_TARGET_TMPDIR")])
-        .arg(format!("-Ldependency={}", libraries.display()))
+        .args(outputs.iter().map(|output| format!("-Ldependency={}", output.display())))
         .arg(format!("--extern=proofmark_core={}", newest.display()))
         .arg(program)
         .output();

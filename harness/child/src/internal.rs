@@ -10,6 +10,7 @@ pub mod progress;
 mod reminder;
 pub mod repeat;
 pub mod reservation;
+pub mod symbols;
 pub mod terminal;
 pub mod variables;
 

@@ -72,7 +72,7 @@ impl<T: 'static> Threads<T> {
         Self::new(&explorer::Loom, create)
     }
 
-    /// Tests an object that is built from the types of shuttle 0.8, in random interleavings.
+    /// Tests an object that is built from the types of shuttle 0.9, in random interleavings.
     #[cfg(feature = "shuttle")]
     pub fn shuttle(create: impl Fn() -> T + Send + Sync + 'static) -> Self {
         Self::new(&explorer::Shuttle, create)

@@ -40,17 +40,20 @@ pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Fa
     }
 }
 
-/// Explains an unwinding that has bypassed the panic hook. Coroutines report a stack overflow in that way.
+/// Explains an unwinding that has bypassed the panic hook. loom's coroutines report a stack overflow in that way.
 pub(crate) fn of_unwinding(payload: &(dyn Any + Send)) -> Failure {
     if let Some(text) = panic_text(payload) {
         return Failure::new(Kind::Panic, text);
     }
-    let text = format!(
-        "a thread overflows its stack of {} KiB, or calls `resume_unwind`. Look for endless recursion, and keep large \
-         values on the heap.",
-        STACK_BYTES >> 10
-    );
-    Failure::new(Kind::Incomplete, text)
+    Failure::new(Kind::Incomplete, format!("{} A call of `resume_unwind` has the same effect.", stack_overflow()))
+}
+
+/// Describes an overflow of a coroutine's stack, with its remedy.
+pub(crate) fn stack_overflow() -> String {
+    let size = STACK_BYTES >> 10;
+    format!(
+        "a thread overflows its stack of {size} KiB. Look for endless recursion, and keep large values on the heap."
+    )
 }
 
 /// Blames our own pause in a write, if there is one. Its thread may hold a lock or a thread-local of std, which the

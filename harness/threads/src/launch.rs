@@ -1,5 +1,6 @@
 //! Runs a job in a child process, and explains the end of one that sends too few reports.
 
+use crate::diagnosis;
 use crate::execution::Program;
 use crate::output::Parts;
 use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report};
@@ -90,6 +91,9 @@ impl Child {
             return Failure::new(Kind::Unusable, format!("the self-test of the explorer aborts: {why}"));
         };
         let timeline = Timeline::of_program(&Program::new(test, scenario, job.purpose));
+        // shuttle's coroutines have a guard page, but no handler that names an overflow.
+        let may_overflow = test.explorer.shares_thread() && why.contains("SIGSEGV");
+        let why = if may_overflow { format!("{why}\nPerhaps {}", diagnosis::stack_overflow()) } else { why };
         Failure::new(Kind::Abort, why).with_timeline(timeline)
     }
 }

@@ -35,7 +35,7 @@
 //! | --- | --- | --- | --- |
 //! | `Threads::scheduled` | `scheduler` | any Rust code, unchanged | systematic in small scenarios and random in larger ones |
 //! | `Threads::loom` | `loom` | the types of loom 0.7 | all up to a number of preemptions, with weak memory |
-//! | `Threads::shuttle` | `shuttle` | the types of shuttle 0.8 | a random sample |
+//! | `Threads::shuttle` | `shuttle` | the types of shuttle 0.9 | a random sample |
 //! | `Threads::real` | `threads` | anything | a sample that differs each time, and misses rare ones |
 //!
 //! Start with the scheduler, and add loom if the code chooses its own memory orderings. For loom or shuttle, also add

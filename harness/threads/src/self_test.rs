@@ -46,7 +46,7 @@ fn compare(sample: &Sample, failure: Option<Failure>) -> Result<(), String> {
 pub(crate) const NO_LOG: &str = "note: loom's log is missing or has changed. Turn off tracing's features `max_level_*` \
     and `release_max_level_*` in tests, or use loom 0.7.3.\nA pass is still valid. But three threads that spin may \
     never finish, and loom's false alarms about `try_lock`, `SeqCst` and `store` are not recognised.";
-const REMEDY: &str = "Update proofmark, or select loom 0.7.3 or shuttle 0.8.1 with `cargo update --precise`.";
+const REMEDY: &str = "Update proofmark, or select loom 0.7.3 or shuttle 0.9.12 with `cargo update --precise`.";
 /// Only an endless sample has more.
 const MAX_BRANCHES: usize = 100;
 

@@ -23,7 +23,7 @@ fn shuttle_finds_a_bug_that_needs_a_large_scenario() {
 #[test]
 fn an_object_without_the_types_of_shuttle_is_vacuous() {
     let test = Threads::shuttle(|| ()).operation("write", |_, call| call.value().replace(0));
-    fails(test.runs(10).random_scenarios(0, 0), &["is vacuous", "shuttle 0.8"]);
+    fails(test.runs(10).random_scenarios(0, 0), &["is vacuous", "shuttle 0.9"]);
 }
 
 /// The mutex of std stands in for raw memory.

@@ -140,7 +140,7 @@ fn a_stack_overflow_is_named() {
 
     let test = |test: Threads<()>| test.operation("recurse", |_, _| recurse(u64::MAX)).pin("; recurse;");
     fails(test(Threads::loom(|| ())), &["overflows its stack of 256 KiB", "recurse starts"]);
-    fails(test(Threads::shuttle(|| ())), &["overflows its stack of 256 KiB", "recurse starts"]);
+    fails(test(Threads::shuttle(|| ())), &["SIGSEGV", "overflows its stack of 256 KiB", "recurse"]);
     fails(test(Threads::real(|| ())), &["aborts", "stack overflow"]);
 }
 

@@ -18,7 +18,7 @@ fn a_weak_exchange_fails_or_the_pass_says_that_none_did() {
 
 #[test]
 fn a_weak_exchange_in_a_loop_passes() {
-    let test = flag(|flag| flag.fetch_update(SeqCst, SeqCst, |is_taken| (!is_taken).then_some(true)).is_ok());
+    let test = flag(|flag| flag.try_update(SeqCst, SeqCst, |is_taken| (!is_taken).then_some(true)).is_ok());
     let summary = passes(test, &[SEARCHED, "`take` returned false and true"]);
     assert_eq!(summary.contains(NONE_FAILED), !CAN_FAIL, "{summary}");
 }

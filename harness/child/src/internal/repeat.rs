@@ -7,7 +7,7 @@ use super::process::given_arguments;
 use serde_json::Value as Json;
 use std::backtrace::Backtrace;
 use std::cell::RefCell;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
 
 /// The way to run a test again. Use it on the test's own thread, since libtest names that thread after the test.
@@ -115,16 +115,15 @@ pub(super) fn quote(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
-/// Returns the options of Cargo that select this test executable, which is `PROFILE/deps/TARGET-HASH`.
+/// Returns the options of Cargo that select this test executable, which is in `PROFILE/build/PACKAGE/HASH/out`.
 fn options_of_build(program: &Path) -> Option<Vec<String>> {
-    let (_, hash) = program.file_stem()?.to_str()?.rsplit_once('-')?;
-    let profile = program.parent()?.parent()?;
-    let file_in = |directory: &Path, is_it: &dyn Fn(&str) -> bool| {
-        let mut entries = fs::read_dir(directory).ok()?.flatten();
-        entries.find(|entry| entry.file_name().to_str().is_some_and(is_it)).map(|entry| entry.path())
+    let unit = program.ancestors().nth(2)?;
+    let profile = unit.ancestors().nth(3)?;
+    let is_record = |path: &PathBuf| {
+        path.extension().is_some_and(|extension| extension == "json")
+            && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("test-"))
     };
-    let records = file_in(&profile.join(".fingerprint"), &|name| name.ends_with(hash))?;
-    let record = file_in(&records, &|name| name.starts_with("test-") && name.strip_suffix(".json").is_some())?;
+    let record = fs::read_dir(unit.join("fingerprint")).ok()?.flatten().map(|entry| entry.path()).find(is_record)?;
 
     let mut words = options_of_target(record.file_stem()?.to_str()?)?;
     match profile.file_name()?.to_str()? {
@@ -204,17 +203,17 @@ mod tests {
     fn the_command_keeps_the_profile_the_platform_and_the_features() {
         let target = tempfile::tempdir().unwrap();
         let profile = target.path().join("i686-unknown-linux-gnu/release");
-        let records = profile.join(".fingerprint/my-crate-0123abcd");
+        let records = profile.join("build/my-crate/0123abcd/fingerprint");
         fs::create_dir_all(&records).unwrap();
         fs::write(target.path().join(".rustc_info.json"), "").unwrap();
         let record = r#"{"features":"[\"a\", \"b\"]","declared_features":"[\"a\", \"b\", \"default\"]"}"#;
         fs::write(records.join("test-integration-test-my-test.json"), record).unwrap();
 
         assert_eq!(
-            options_of_build(&profile.join("deps/my_test-0123abcd")).unwrap().join(" "),
+            options_of_build(&profile.join("build/my-crate/0123abcd/out/my_test-0123abcd")).unwrap().join(" "),
             "--test my-test --release --target i686-unknown-linux-gnu --no-default-features --features a,b"
         );
-        assert_eq!(options_of_build(&profile.join("deps/my_test-4567")), None);
+        assert_eq!(options_of_build(&profile.join("build/my-crate/4567/out/my_test-4567")), None);
     }
 
     #[cfg(unix)]

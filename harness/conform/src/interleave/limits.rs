@@ -7,7 +7,7 @@ use proofmark_check::text::plural;
 /// that shows only beyond them.
 ///
 /// Sources: the section *Unsupported features* in the README of loom 0.7, and the documentation of `sync::atomic` of
-/// shuttle 0.8.
+/// shuttle 0.9.
 pub fn limits<'a>(cases: impl IntoIterator<Item = &'a CaseResult>) -> Vec<String> {
     let (loom, others): (Vec<_>, Vec<_>) = cases.into_iter().partition(|case| case.explorer == "loom");
     let mut limits = Vec::new();

@@ -11,7 +11,7 @@ pub(super) fn doubt_about(message: &str, file: &str) -> Option<String> {
     }
     Some(format!(
         "{explorer} stopped with an unknown message, which may mean a bug or a limit (proofmark knows loom 0.7 and \
-         shuttle 0.8): {message}"
+         shuttle 0.9): {message}"
     ))
 }
 
@@ -53,7 +53,7 @@ mod tests {
     fn only_the_sources_of_an_explorer_belong_to_it() {
         for (file, explorer) in [
             ("/cargo/registry/src/index-19/loom-0.9.0/src/rt/path.rs", Some("loom")),
-            (r"C:\cargo\registry\src\index-19\shuttle-0.8.1\src\lib.rs", Some("shuttle")),
+            (r"C:\cargo\registry\src\index-19\shuttle-engine-0.1.10\src\lib.rs", Some("shuttle")),
             ("/cargo/git/checkouts/loom-5e3f/dbf32b0/src/rt/path.rs", Some("loom")),
             ("/cargo/git/checkouts/shuttle-5e3f/dbf32b0/shuttle/src/lib.rs", Some("shuttle")),
             ("/app/vendor/loom/src/rt/path.rs", Some("loom")),

@@ -7,6 +7,7 @@ use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
 use crate::kernel::fs::call::CallKind;
+use proofmark_child::internal::symbols::short_name;
 use proofmark_engine::internal::link::{Rule, Stage};
 
 /// Returns sentences about a failure.
@@ -187,8 +188,8 @@ fn frames_of_code(backtrace: &str) -> Vec<String> {
     let mut lines = backtrace.lines().map(str::trim).peekable();
     while let Some(line) = lines.next() {
         let place = lines.next_if(|next| next.starts_with("at "));
-        let function = line.split_once(": ").map_or(line, |(_, function)| function);
-        let root = function.trim_start_matches(['<', '&']);
+        let function = short_name(line.split_once(": ").map_or(line, |(_, function)| function));
+        let root = function.trim_start_matches('<');
         if root.starts_with("proofmark_engine") || frames.len() == MAX_FRAMES {
             break;
         }
@@ -196,7 +197,7 @@ fn frames_of_code(backtrace: &str) -> Vec<String> {
         let is_below = LIBRARIES.iter().any(|library| root.starts_with(library))
             || place.is_some_and(|place| place.starts_with("at /rustc/"));
         if !is_below && function.contains("::") {
-            frames.push(place.map_or_else(|| function.to_owned(), |place| format!("{function} {place}")));
+            frames.push(place.map_or_else(|| function.clone(), |place| format!("{function} {place}")));
         }
     }
     frames

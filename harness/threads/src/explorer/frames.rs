@@ -1,44 +1,43 @@
 //! Reads the text of a backtrace. Stable Rust has no other access to its frames.
 
+use proofmark_child::internal::symbols::short_name;
+
 /// A function in a backtrace.
-pub(super) struct Frame<'a> {
-    pub function: &'a str,
+pub(super) struct Frame {
+    /// Its name, without type arguments.
+    pub function: String,
     /// The text ` at FILE:LINE:COLUMN`, which is empty without debug information.
     pub place: String,
 }
 
 /// Returns the frames of a backtrace, the innermost first.
-pub(super) fn parse(backtrace: &str) -> Vec<Frame<'_>> {
+pub(super) fn parse(backtrace: &str) -> Vec<Frame> {
     let mut frames = Vec::new();
     let mut lines = backtrace.lines().map(str::trim).peekable();
     while let Some(line) = lines.next() {
         let Some((_, function)) = line.split_once(": ") else { continue };
         let place = lines.next_if(|line| line.starts_with("at ")).map_or_default(|line| format!(" {line}"));
-        frames.push(Frame { function, place });
+        frames.push(Frame { function: short_name(function), place });
     }
     frames
 }
 
-impl Frame<'_> {
+impl Frame {
     pub(super) fn crate_name(&self) -> &str {
         self.function.trim_start_matches('<').split("::").next().unwrap_or_default()
     }
 
-    /// Returns the last part of the function's path, without type arguments.
+    /// Returns the last part of the function's path.
     pub(super) fn name(&self) -> &str {
-        if self.function.contains("drop_in_place") {
-            return "drop";
+        match self.function.rsplit("::").next().unwrap_or_default() {
+            "drop_glue" | "drop_in_place" => "drop",
+            name => name,
         }
-        let last = self
-            .function
-            .rsplit("::")
-            .find(|part| !part.starts_with('<') && part.matches('>').count() <= part.matches('<').count());
-        last.and_then(|part| part.split('<').next()).unwrap_or_default()
     }
 }
 
 #[cfg(feature = "scheduler")]
-impl Frame<'_> {
+impl Frame {
     /// Returns whether the frame belongs to the standard library or to the C library.
     pub(super) fn is_std(&self) -> bool {
         if self.place.is_empty() {
@@ -61,7 +60,7 @@ impl Frame<'_> {
     }
 
     pub(super) fn is_closure(&self) -> bool {
-        self.function.contains("closure")
+        self.function.contains("closure#")
     }
 
     /// Returns whether another crate defines the function, as a method of one of this crate's traits.

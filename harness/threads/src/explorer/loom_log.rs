@@ -178,7 +178,7 @@ fn field(event: &Event<'_>, name: &str) -> String {
 }
 
 /// Returns the name of the function of loom that the user's code has called, and the frames of that code.
-fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame<'_>>)> {
+fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame>)> {
     let mut callee = None;
     let mut callers = Vec::new();
     for frame in frames::parse(backtrace) {
@@ -208,7 +208,7 @@ fn caller_of_loom(backtrace: &str) -> Option<String> {
 }
 
 fn is_in_thread_local(backtrace: &str) -> bool {
-    let is_access = |frame: &Frame<'_>| frame.crate_name() == "std" && frame.function.contains("LocalKey");
+    let is_access = |frame: &Frame| frame.crate_name() == "std" && frame.function.contains("LocalKey");
     user_frames(backtrace).is_some_and(|(_, callers)| callers.iter().any(is_access))
 }
 
@@ -226,8 +226,8 @@ mod tests {
 
     #[test]
     fn a_pause_in_a_wrapper_names_the_line_of_its_caller() {
-        let backtrace = "0: std::thread::local::LocalKey<T>::with
-                         1: loom::sync::mutex::Mutex<T>::lock
+        let backtrace = "0: <std::thread::local::LocalKey<u8>>::with::<counter::lock::{closure#0}, ()>
+                         1: <loom::sync::mutex::Mutex<u8>>::lock
                                 at loom/src/sync/mutex.rs:35:9
                          2: counter::lock
                                 at src/lib.rs:3:5

@@ -16,7 +16,7 @@ impl Explorer for Shuttle {
     }
 
     fn remedy(&self) -> &'static str {
-        "The object must use the atomics and locks of shuttle 0.8: enable the feature or `--cfg` that selects them."
+        "The object must use the atomics and locks of shuttle 0.9: enable the feature or `--cfg` that selects them."
     }
 
     fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {

@@ -251,16 +251,16 @@ fn method(kind: AtomicKind) -> &'static str {
 
 /// The innermost frame of the tested code, with its neighbours.
 struct Place<'a> {
-    callee: Option<&'a Frame<'a>>,
-    frame: &'a Frame<'a>,
-    caller: Option<&'a Frame<'a>>,
+    callee: Option<&'a Frame>,
+    frame: &'a Frame,
+    caller: Option<&'a Frame>,
 }
 
 impl<'a> Place<'a> {
     /// Finds the tested code in a backtrace. That is the user's own code below the closure of the operation, or else the
     /// package that the closure calls. A wrapper such as `lock_api` is passed over for the package that implements its
     /// traits.
-    fn find(frames: &'a [Frame<'a>]) -> Option<Self> {
+    fn find(frames: &'a [Frame]) -> Option<Self> {
         let is_foreign = |index: &usize| !frames[*index].is_std();
         let first = frames.iter().position(|frame| !frame.is_ours() && !frame.is_std())?;
         let end = (first..frames.len()).find(|&index| frames[index].is_ours()).unwrap_or(frames.len());
