@@ -9,7 +9,8 @@ use std::process::ExitCode;
 /// Runs a helper and returns its exit code, if this crate has started the process as one.
 ///
 /// Call it first in `main`, before any thread exists. A program that cannot, such as a `#[test]`, needs this crate's
-/// program `proofmark-faults-helper` in its own directory, in the one above, or on the `PATH`.
+/// program `proofmark-faults-helper` in its own directory, in the one above, on the `PATH`, or where Cargo has built it
+/// with the test.
 pub fn run_if_helper() -> Option<ExitCode> {
     #[cfg(unix)]
     return unix::run();
@@ -24,7 +25,7 @@ pub(crate) use unix::{SWITCH, USER_PROBE};
 
 #[cfg(unix)]
 mod unix {
-    use std::path::PathBuf;
+    use std::path::{Path, PathBuf};
     use std::process::ExitCode;
     use std::sync::atomic::{AtomicBool, Ordering};
     use std::{env, io};
@@ -52,7 +53,10 @@ mod unix {
             return if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() };
         }
         let (own, path) = (env::current_exe()?, env::var_os("PATH").unwrap_or_default());
-        let directories = own.ancestors().skip(1).take(2).map(PathBuf::from).chain(env::split_paths(&path));
+        // Cargo puts programs into `PROFILE`, and tests into `PROFILE/build/PACKAGE/HASH/out`.
+        let profile = own.ancestors().nth(4).filter(|above| above.ends_with("build")).and_then(Path::parent);
+        let near = own.ancestors().skip(1).take(2).chain(profile);
+        let directories = near.map(PathBuf::from).chain(env::split_paths(&path));
         directories.map(|directory| directory.join(PROGRAM)).find(|file| file.is_file()).ok_or_else(|| {
             io::Error::other(format!("call `proofmark_faults::run_if_helper` first in `main`, or install `{PROGRAM}`"))
         })
