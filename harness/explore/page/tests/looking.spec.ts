@@ -179,7 +179,7 @@ test("software draws the points on request, and a click on one goes to its state
   await take(page, /./);
   await standsAt(page, "1/1");
   // A single point is drawn in the middle.
-  await page.route(/\/points\b/, async (route) => {
+  await page.route("**/api/v1/cases/*/points?*", async (route) => {
     const all = (await (await route.fetch()).json()) as Points;
     await route.fulfill({ json: { ...all, ids: [all.ids[0]], x: [0], y: [0], edges: [] } });
   });
