@@ -244,10 +244,17 @@ impl Failure {
         matches!(self.kind, FailureKind::Liveness | FailureKind::Incomplete)
     }
 
+    /// Returns whether a member has failed to catch up only once the requests had ended.
+    pub(crate) fn is_lag_when_idle(&self) -> bool {
+        self.kind == FailureKind::Liveness && self.detail.ends_with(AFTER_LAST_REQUEST)
+    }
+
     /// Returns whether both break the same rule, or panic at the same place.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         let has_same_place = self.detail.rsplit(" (").next() == other.detail.rsplit(" (").next();
-        self.kind == other.kind && self.rule == other.rule && (self.kind != FailureKind::Panic || has_same_place)
+        // A member that not even requests help must not shrink to one that the test could excuse.
+        let has_same_rule = self.rule == other.rule && self.is_lag_when_idle() == other.is_lag_when_idle();
+        self.kind == other.kind && has_same_rule && (self.kind != FailureKind::Panic || has_same_place)
     }
 }
 
@@ -278,4 +285,5 @@ pub(crate) fn typed<T: 'static>(erased: &mut dyn Any) -> &mut T {
     erased.downcast_mut().expect(ERASED)
 }
 
+pub(crate) const AFTER_LAST_REQUEST: &str = " after the last request";
 pub(crate) const ERASED: &str = "the builder has erased this type";

@@ -3,8 +3,7 @@
 use crate::Fault;
 use crate::checker::{Purpose, Witnesses};
 use crate::gaps::{
-    FEW_DECISIONS, INEFFECTIVE_FAULT, LAGGING_MEMBER, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH,
-    PARTLY_JUDGED,
+    FEW_DECISIONS, INEFFECTIVE_FAULT, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH, PARTLY_JUDGED,
 };
 use crate::measure::{Failover, MAX_TIMEOUTS, Measures};
 use crate::run::{Failed, Finished, Source};
@@ -56,7 +55,6 @@ pub(crate) struct Tally {
     passed: u64,
     deciding_runs: u64,
     partly_judged_runs: u64,
-    has_lagged: bool,
     messages: u64,
     faults: [u64; Fault::ALL.len()],
     stops: u64,
@@ -92,7 +90,6 @@ impl Tally {
         self.passed += 1;
         self.deciding_runs += u64::from(run.early_decisions > 0);
         self.partly_judged_runs += u64::from(run.is_partly_judged);
-        self.has_lagged |= run.counts.lags;
         self.messages += run.counts.messages;
         self.stops += run.counts.stops;
         for (total, number) in self.faults.iter_mut().zip(run.counts.faults) {
@@ -124,9 +121,6 @@ impl Tally {
     /// Returns the promises of the test that its runs have not checked.
     pub(crate) fn gaps(&self, test: &Test) -> Vec<Gap> {
         let mut gaps = Vec::new();
-        if self.has_lagged {
-            gaps.push(LAGGING_MEMBER.gap("a member may lack decided values until a further proposal"));
-        }
         if self.failover() == Some(Failover::Never) {
             let nodes = plural(test.measured_size(), "node", "nodes");
             let time = test.time_text(MAX_TIMEOUTS * test.longest_timeout);

@@ -1,8 +1,6 @@
 //! The kinds of gaps of a test of nodes.
 
 proofmark_child::gap_kinds! {
-    LAGGING_MEMBER = "lagging-member", Incomplete,
-        "Add `.catches_up_without_requests()` to see such a run.";
     NO_FAILOVER = "no-failover", Incomplete,
         "Check the election, and the longest timeout that the test states.";
     PARTLY_JUDGED = "partly-judged", Incomplete,

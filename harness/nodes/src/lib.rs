@@ -90,7 +90,8 @@ mod clock;
 mod contract;
 mod coverage;
 mod event;
-mod gaps;
+#[doc(hidden)]
+pub mod gaps;
 mod links;
 mod measure;
 mod page;

@@ -56,15 +56,12 @@ enum Refusal {
 pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> Files {
     let failed = &shrunk.failed;
     let setup = failed.trace.setup;
-    // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
-    let is_rule = matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness);
-    let needs_rule = |name: &str| !is_rule || name == failed.failure.rule || name == model::RULE;
     let header = Header {
         version: VERSION,
         nodes: setup.servers,
         seed: setup.seed,
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
-        needs: features(test, |fault| has_fault(failed, fault), needs_rule, failed.counts.stops > 0),
+        needs: features(test, Some(failed)),
         is_flaky: shrunk.is_flaky,
     };
     let texts: Vec<_> = std::iter::once(json(&header)).chain(failed.events().iter().map(json)).collect();
@@ -187,17 +184,19 @@ fn has_fault(failed: &Failed, fault: Fault) -> bool {
         || (fault == Fault::Restart && failed.events().iter().any(is_crash))
 }
 
-/// Returns the names of the rules, and of the options that decide the effect of events.
-/// Pins store them, so they must not change.
-fn features(
-    test: &Test,
-    has_fault: impl Fn(Fault) -> bool,
-    needs_rule: impl Fn(&str) -> bool,
-    has_stops: bool,
-) -> Vec<String> {
+/// Returns the names of the rules, and of the options that decide the effect of events: those that a failure relies on,
+/// or else all. Pins store them, so they must not change.
+fn features(test: &Test, failed: Option<&Failed>) -> Vec<String> {
+    // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
+    let broken_rule = failed
+        .filter(|failed| matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness))
+        .map(|failed| &failed.failure.rule);
+    let needs_rule = |name: &str| name == model::RULE || broken_rule.is_none_or(|broken| name == broken);
+    let has_stops = failed.is_none_or(|failed| failed.counts.stops > 0);
+
     let mut features = vec![format!("`Network::{:?}`", test.network), format!("`clients({})`", test.clients)];
     for fault in Fault::ALL {
-        if test.allows(fault) && has_fault(fault) {
+        if test.allows(fault) && failed.is_none_or(|failed| has_fault(failed, fault)) {
             features.push(format!("the fault `{fault:?}`"));
         }
     }
@@ -217,7 +216,7 @@ fn features(
     if test.log.is_at_most_once {
         features.push("`at_most_once`".to_owned());
     }
-    if test.log.catches_up_without_requests {
+    if test.log.must_catch_up_when_idle() && failed.is_none_or(|failed| failed.failure.is_lag_when_idle()) {
         features.push("`catches_up_without_requests`".to_owned());
     }
     features.push(if test.max_drift.is_some() { "`max_drift`" } else { "clocks without `max_drift`" }.to_owned());
@@ -264,7 +263,7 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     if !test.sizes.contains(&header.nodes) {
         return Err(format!("{} in `sizes`", header.nodes));
     }
-    let features = features(test, |_| true, |_| true, true);
+    let features = features(test, None);
     if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
     }

@@ -3,7 +3,7 @@
 //! All clocks run together, and each message arrives before the next timer fires. No protocol can ask for more, so a
 //! failure here is not one of timing.
 
-use crate::checker::{Checked, Failure, FailureKind, GoalChoices};
+use crate::checker::{AFTER_LAST_REQUEST, Checked, Failure, FailureKind, GoalChoices};
 use crate::event::{Event, RANDOM_LIMIT};
 use crate::links::members;
 use crate::world::World;
@@ -12,10 +12,6 @@ use std::ops::Range;
 
 /// Number of longest timeouts within which the nodes must reach the goals, or come closer to them.
 const PATIENCE: u64 = 200;
-/// The same for catching up without requests, if the test does not require that.
-const IDLE_PATIENCE: u64 = 20;
-/// One in this many runs tries that. A protocol that cannot do it would otherwise spend most of its steps waiting.
-const IDLE_SAMPLE: u32 = 16;
 /// Number of longest timeouts for which a goal that must last is watched.
 const STABLE_TIMEOUTS: u64 = 2;
 
@@ -43,7 +39,7 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
     let choices = GoalChoices { random: rng.u64(..RANDOM_LIMIT), coordinator: Some(rng.usize(requesters.clone())) };
     reach_and_keep_goals(world, requesters, choices, stable_timeouts)?;
 
-    if world.test.log.catches_up_without_requests || rng.u32(..IDLE_SAMPLE) == 0 {
+    if world.test.log.must_catch_up_when_idle() {
         catch_up_without_requests(world)?;
     }
 
@@ -112,11 +108,10 @@ fn reach_and_keep_goals(
     }
 }
 
-/// Lets time pass until all members have the whole log. Unless the test requires that, a miss is only counted.
+/// Lets time pass until all members have the whole log.
 fn catch_up_without_requests(world: &mut World<'_>) -> Checked {
     let Some(index) = world.checkers.iter_mut().position(|checker| checker.set_idle_goal()) else { return Ok(()) };
-    let is_required = world.test.log.catches_up_without_requests;
-    let patience = world.test.longest_timeout * if is_required { PATIENCE } else { IDLE_PATIENCE };
+    let patience = PATIENCE * world.test.longest_timeout;
     let max_inputs = world.counts.inputs + MAX_INPUTS;
 
     let mut stall = Stall::new(world);
@@ -126,14 +121,10 @@ fn catch_up_without_requests(world: &mut World<'_>) -> Checked {
         }
         let is_late = stall.duration(world) >= patience;
         if is_late || world.counts.inputs > max_inputs {
-            if !is_required {
-                world.counts.lags = is_late;
-                return Ok(());
-            }
             if !is_late {
                 return Err(too_busy(&failure));
             }
-            failure.detail = format!("{} after the last request", failure.detail);
+            failure.detail.push_str(AFTER_LAST_REQUEST);
             return Err(failure);
         }
 

@@ -26,6 +26,9 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
     }
+    if failed.failure.is_lag_when_idle() && test.log.catches_up_without_requests.is_none() {
+        lines.push(LAG_WHEN_IDLE.to_owned());
+    }
     let may_need_clocks = ["mutual exclusion", "rising tokens", "fresh reads"].contains(&failed.failure.rule.as_str());
     if may_need_clocks && test.code.timer.is_some() && test.max_drift.is_none() {
         lines.push(INDEPENDENT_CLOCKS.to_owned());
@@ -112,6 +115,8 @@ const LINES_OF_RECOVERY: usize = 24;
 
 const NO_STORAGE: &str = "The nodes have no storage, so a restart loses all their state. If the protocol does not \
     tolerate that, add `.without([Fault::Restart])`.";
+const LAG_WHEN_IDLE: &str = "Every member must learn the whole log without a further proposal. If the protocol does \
+    not promise that, add `.needs_requests_to_catch_up()`.";
 const INDEPENDENT_CLOCKS: &str =
     "The nodes' clocks are independent. If the protocol relies on leases, add `.max_drift(FRACTION)`.";
 const FLAKY: &str = "The code is flaky: the same events lead to different runs. Take random numbers from `Start::seed` \

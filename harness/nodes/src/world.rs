@@ -76,8 +76,6 @@ pub(crate) struct Counts {
     /// For each of [`Fault::ALL`], the number that have hit a message or a node.
     pub(crate) faults: [u64; Fault::ALL.len()],
     pub(crate) stops: u64,
-    /// Whether a member has not caught up after the last request.
-    pub(crate) lags: bool,
 }
 
 /// The state of a node's machine.

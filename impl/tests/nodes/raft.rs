@@ -98,6 +98,7 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::WindowNotFreed, fixed, STUCK),
         (Bug::RefusalIsContact, fixed, STUCK),
         (Bug::HeartbeatsEnd, fixed, STUCK),
+        (Bug::HeartbeatCommitIgnored, fixed, &["catching up"]),
         (Bug::TransferNeverEnds, fixed, STUCK),
         (Bug::ReadsUnconfirmed, fixed, STALE_READ),
         (Bug::ReadsInEarlierTerm, fixed, STALE_READ),
@@ -123,7 +124,6 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
     excluded: &[
         (Bug::PreVoteIsVote, "the server still has one vote in each term, so this only causes needless elections"),
         (Bug::WindowBytesIgnored, "no specification limits the bytes in flight"),
-        (Bug::HeartbeatCommitIgnored, "proposals continue after the faults, and their messages have the commit index"),
         (Bug::LeadsUnheard, "it blocks progress only while the partition lasts"),
         (Bug::StalledDiskIgnored, "it blocks progress only while the disk stalls"),
         (Bug::CompactsUncommitted, "an application compacts only entries that it has applied"),
@@ -145,6 +145,6 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         // The search reports `catching up` first.
         Bug::RollsBack,
     ],
-    // This is Figure 8 of the paper.
-    quick: &[Bug::CommitsOldTerm],
+    // The first is Figure 8 of the paper. The second shows only in an idle cluster.
+    quick: &[Bug::CommitsOldTerm, Bug::HeartbeatCommitIgnored],
 };

@@ -45,11 +45,16 @@ impl<N: 'static, S> Nodes<N, S> {
         self
     }
 
-    /// Requires `catching up` also after the last request: every member learns the whole log. Some protocols notice a
-    /// missing entry only at a later one. So without this, the test fails only with the gap `lagging-member`, which it
-    /// can [accept](Self::accept).
+    /// Requires `catching up` also after the last request: every member learns the whole log. This is the default.
     pub fn catches_up_without_requests(mut self) -> Self {
-        self.test.log.catches_up_without_requests = true;
+        self.test.log.catches_up_without_requests = Some(true);
+        self
+    }
+
+    /// Requires `catching up` only while proposals continue, for a protocol that notices a missing entry only at a
+    /// later one. In an idle cluster, a member may then lack decided values for ever.
+    pub fn needs_requests_to_catch_up(mut self) -> Self {
+        self.test.log.catches_up_without_requests = Some(false);
         self
     }
 
@@ -373,10 +378,11 @@ pub(super) fn validate(test: &Test) {
     assert!(count(Purpose::Leaders) <= 1, "a test can have only one `leaders`");
     assert!(count(Purpose::Reads) <= 1, "a test can have only one `reads`");
 
-    let has_log_option = test.log.is_at_most_once || test.log.catches_up_without_requests || test.log.members.is_some();
+    let has_log_option =
+        test.log.is_at_most_once || test.log.catches_up_without_requests.is_some() || test.log.members.is_some();
     assert!(
         test.has_log() || !(has_log_option || count(Purpose::Reads) > 0),
-        "`catches_up_without_requests`, `reads`, `members` and `at_most_once` need `replicated_log` or `consensus`"
+        "`reads`, `members`, `at_most_once` and the options for catching up need `replicated_log` or `consensus`"
     );
 
     // A pin refers to a call by its name.

@@ -10,7 +10,14 @@ pub(crate) const NAME: &str = "replicated_log";
 pub(crate) struct LogOptions {
     pub(crate) members: Option<Read<dyn Any, Vec<usize>>>,
     pub(crate) is_at_most_once: bool,
-    pub(crate) catches_up_without_requests: bool,
+    /// `None` unless the test has stated it.
+    pub(crate) catches_up_without_requests: Option<bool>,
+}
+
+impl LogOptions {
+    pub(crate) fn must_catch_up_when_idle(&self) -> bool {
+        self.catches_up_without_requests.unwrap_or(true)
+    }
 }
 
 pub(crate) fn specification<N: 'static>(

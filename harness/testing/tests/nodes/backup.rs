@@ -40,6 +40,7 @@ fn a_crash_runs_no_destructor() {
 fn only_members_must_catch_up() {
     let skipping = || log(Some(Bug::SkipsFirstBackup));
     violates(skipping(), "catching up");
+    violates(skipping().needs_requests_to_catch_up(), "catching up");
     passes(skipping().members(|_| vec![0, 2]));
     is_incomplete(skipping().members(|_| Vec::new()), "`members` returns []");
 }

@@ -1,6 +1,7 @@
 //! A log whose primary sends its backup one missing entry at a time.
 
-use super::{STEPS, fails_with, passes, violates};
+use super::pins::file_in;
+use super::{is_vacuous, passes, violates};
 use proofmark_testing::nodes::{Fault, Network, Nodes};
 use std::mem::take;
 
@@ -12,23 +13,25 @@ fn a_backlog_may_take_any_time() {
             node.log.resize(250, only);
         }
     };
-    let test = replicas(true).call("repeat the first entry", backlog);
-    passes(test.catches_up_without_requests());
+    passes(replicas(true).call("repeat the first entry", backlog));
 }
 
 #[test]
-fn an_entry_that_only_a_further_proposal_brings_is_a_gap() {
-    let report = fails_with(replicas(false).steps(STEPS), "The `Nodes` test is incomplete: a member may lack decided");
-    assert!(report.contains(r#"add `.accept(["lagging-member"])`"#), "{report}");
-
-    let coverage = replicas(false).steps(STEPS).accept(["lagging-member"]).assert_ok();
-    assert_eq!(coverage.reservations, ["accepted: a member may lack decided values until a further proposal"]);
-}
-
-#[test]
-fn such_a_gap_is_a_violation_if_the_test_says_so() {
-    let report = violates(replicas(false).catches_up_without_requests(), "catching up");
+fn a_backup_must_catch_up_without_a_further_proposal() {
+    let report = violates(replicas(false), "catching up");
     assert!(report.lines().next().unwrap().ends_with("after the last request"), "{report}");
+    assert!(report.contains(OPT_OUT), "{report}");
+    passes(replicas(false).needs_requests_to_catch_up());
+    is_vacuous(
+        replicas(false).needs_requests_to_catch_up().pin_file(file_in(&report)),
+        "`catches_up_without_requests`",
+    );
+}
+
+#[test]
+fn a_test_that_states_the_rule_is_not_told_to_drop_it() {
+    let report = violates(replicas(false).catches_up_without_requests(), "catching up");
+    assert!(!report.contains(OPT_OUT), "{report}");
 }
 
 fn replicas(repairs_at_tick: bool) -> Nodes<Node, ()> {
@@ -87,3 +90,5 @@ impl Node {
         }
     }
 }
+
+const OPT_OUT: &str = "add `.needs_requests_to_catch_up()`";

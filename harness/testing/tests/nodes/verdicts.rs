@@ -45,7 +45,7 @@ fn options_that_contradict_each_other_are_refused() {
     fails_with(log(None).consensus(Node::propose, |_| None), "a test can have only one of");
     fails_with(
         replicas(None).at_most_once(),
-        "`catches_up_without_requests`, `reads`, `members` and `at_most_once` need",
+        "`reads`, `members`, `at_most_once` and the options for catching up need",
     );
     fails_with(log(None).call("a", |_, _| {}).call("a", |_, _| {}), "the name \"a\" is used twice");
 }
