@@ -3,7 +3,7 @@
 mod specifications;
 
 use crate::checker::log::LogOptions;
-use crate::checker::{ERASED, Purpose, typed};
+use crate::checker::{Cluster, ERASED, Purpose, typed};
 use crate::clock::{TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
@@ -79,6 +79,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             longest_timeout: TICK,
             max_drift: None,
             may_crash: Vec::new(),
+            may_stay_down: None,
             tolerated_failures: None,
             seed: 0,
             steps: 2_000_000,
@@ -199,10 +200,31 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Lets some nodes fail for good, and requires progress of the others. The closure gets [`Start::nodes`], and
-    /// returns how many of them may fail. Any client but one may then fail too. By default, all nodes return.
+    /// returns how many of them may fail. Any client but one may then fail too.
+    ///
+    /// By default, a minority of the nodes of a [log](Self::replicated_log) or of [consensus](Self::consensus) may fail
+    /// for good, and in any other test all nodes return. There is no default if the [members](Self::members) change.
     #[track_caller]
     pub fn tolerated_failures(mut self, tolerated: impl Fn(usize) -> usize + Send + Sync + 'static) -> Self {
         set_once(&mut self.test.tolerated_failures, "`tolerated_failures`", Box::new(tolerated));
+        self
+    }
+
+    /// Lets a node stay down while this returns true for all nodes and its number, and requires progress of the others.
+    /// That node is `None`, like any other that is down. This replaces the default of a minority, but a stated number
+    /// of [`tolerated_failures`](Self::tolerated_failures) also holds. One node always remains, and one client.
+    ///
+    /// The answer may change, as when a removed member is added again. If the others are stuck after the faults, the
+    /// closure is asked again, and a node that may no longer stay down restarts. If [`Fault::Restart`] is excluded,
+    /// that run ends without the goals instead.
+    #[track_caller]
+    pub fn may_stay_down(mut self, allows: impl Fn(&[Option<&N>], usize) -> bool + Send + Sync + 'static) -> Self {
+        let erased = move |cluster: &Cluster, node: usize| {
+            let mut nodes = cluster.all();
+            nodes[node] = None;
+            allows(&nodes, node)
+        };
+        set_once(&mut self.test.may_stay_down, "`may_stay_down`", Box::new(erased));
         self
     }
 

@@ -104,6 +104,11 @@ impl Tally {
         self.known[index] += 1;
     }
 
+    /// Returns whether no node has stayed down yet, although some may.
+    pub(crate) fn lacks_stop(&self, test: &Test) -> bool {
+        self.stops == 0 && test.promises_stops()
+    }
+
     /// Returns the reason why the runs have tested nothing, if so.
     pub(crate) fn vacuity(&self, test: &Test) -> Option<String> {
         let reasons = if self.passed == 0 {
@@ -138,9 +143,10 @@ impl Tally {
             let name = format!("{fault:?}");
             gaps.push(INEFFECTIVE_FAULT.gap_of(&name, format!("the fault `{name}` never had an effect")));
         }
-        if self.stops == 0 && test.sizes.iter().any(|&size| test.max_stopped(size) > 0) {
-            let reason = "no node crashed permanently, although the test has `tolerated_failures`";
-            gaps.push(NO_PERMANENT_CRASH.gap(reason));
+        if self.lacks_stop(test) {
+            gaps.push(NO_PERMANENT_CRASH.gap("no node stayed down, although the test requires progress without some"));
+        } else if test.log.members.is_some() && !test.states_failures() {
+            gaps.push(NO_PERMANENT_CRASH.gap("no node stayed down, since a test with `members` must say which may"));
         }
         if self.known.iter().sum::<u64>() > self.passed {
             gaps.push(MOSTLY_KNOWN_FAILURES.gap("most runs ended with a known failure"));

@@ -51,9 +51,11 @@ pub(crate) enum Event {
         sent: Option<usize>,
         random: u64,
     },
-    /// A node crashes for good.
+    /// A node crashes, and no `Restart` brings it back.
     Stop(usize),
     Restart(usize),
+    /// Such a node restarts after all, since it may no longer stay down.
+    Recall(usize),
     /// Batches and pauses end, and no `CrashInStep` is pending any more.
     Resume,
 }
@@ -100,6 +102,7 @@ impl Event {
             | Self::Pause(node)
             | Self::Stop(node)
             | Self::Restart(node)
+            | Self::Recall(node)
             | Self::Request { node, .. }
             | Self::Batch { node, .. }
             | Self::Crash { node, .. }

@@ -10,7 +10,7 @@ proofmark_child::gap_kinds! {
     INEFFECTIVE_FAULT = "ineffective-fault", Vacuous,
         "Raise `steps`. If the fault cannot affect these nodes, exclude it with `without`.";
     NO_PERMANENT_CRASH = "no-permanent-crash", Vacuous,
-        "Raise `steps`, and check `may_crash` and the excluded faults.";
+        "Allow that with `may_stay_down` or `tolerated_failures`, and check `may_crash`.";
     MOSTLY_KNOWN_FAILURES = "mostly-known-failures", Vacuous,
         "Mend that failure, or exclude the fault that causes it with `without`.";
 }

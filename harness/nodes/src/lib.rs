@@ -6,7 +6,8 @@
 //! and hand it a message. It owns the network, the clocks and the crashes, and shrinks a failure to the events that
 //! matter.
 //!
-//! In this protocol, node 0 decides each value, and keeps sending its log to the others:
+//! In this protocol, node 0 decides each value, and keeps sending its log to the others. So any node but that one
+//! may stay down:
 //!
 //! ```
 //! # mod proofmark_testing { pub mod nodes { pub use proofmark_nodes::*; } }
@@ -41,6 +42,7 @@
 //! )
 //! .crash(|replica, disk, _| *disk = replica.log.clone())
 //! .tick(1, Replica::tick)
+//! .may_stay_down(|_, id| id != 0)
 //! .replicated_log(Replica::propose, |replica| replica.log.clone())
 //! .assert_ok();
 //! # };
@@ -54,7 +56,7 @@
 //! # The parts of a test
 //! | Part | Methods |
 //! | --- | --- |
-//! | the faults that the protocol tolerates | [`Network`], [`without`](Nodes::without), [`tolerated_failures`](Nodes::tolerated_failures), [`max_drift`](Nodes::max_drift) |
+//! | the faults that the protocol tolerates | [`Network`], [`without`](Nodes::without), [`tolerated_failures`](Nodes::tolerated_failures), [`may_stay_down`](Nodes::may_stay_down), [`max_drift`](Nodes::max_drift) |
 //! | its storage, which survives a crash | [`crash`](Nodes::crash), or a shared handle such as an `Rc` |
 //! | its time | [`tick`](Nodes::tick) or [`deadline`](Nodes::deadline) |
 //! | a ready specification | [`replicated_log`](Nodes::replicated_log), [`consensus`](Nodes::consensus), [`atomic_commitment`](Nodes::atomic_commitment) or [`lock`](Nodes::lock) |

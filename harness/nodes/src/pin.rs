@@ -120,6 +120,8 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
     let (header, mut events) = read(saved).map_err(Refusal::Malformed)?;
     adapt(test, &header, &mut events).map_err(Refusal::Needs)?;
     let mut may_lack_crash = !test.may_crash.is_empty() && events.iter().any(is_crash);
+    let is_restricted = test.may_stay_down.is_some() || !test.may_crash.is_empty();
+    let mut lacks_stop = is_restricted && events.iter().any(|numbered| matches!(numbered.event, Event::Stop(_)));
 
     let exact = Job::replay(Setup { servers: header.nodes, seed: header.seed }, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
@@ -132,6 +134,7 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
         coverage.steps += run.counts.inputs;
         coverage.decisions += run.decisions as u64;
         may_lack_crash &= run.counts.faults[Fault::Restart as usize] == 0;
+        lacks_stop &= run.counts.stops == 0;
         if let Some(failed) = run.failed
             && context.known(&failed.failure).is_none()
         {
@@ -144,6 +147,9 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
 
     if may_lack_crash {
         return Err(Refusal::Needs("a crash that `may_crash` allows".to_owned()));
+    }
+    if lacks_stop {
+        return Err(Refusal::Needs("a permanent crash that `may_stay_down` and `may_crash` allow".to_owned()));
     }
     Ok(Passed { coverage, was_flaky: header.is_flaky })
 }
@@ -200,7 +206,8 @@ fn features(test: &Test, failed: Option<&Failed>) -> Vec<String> {
             features.push(format!("the fault `{fault:?}`"));
         }
     }
-    if has_stops && test.tolerated_failures.is_some() {
+    // This name stands for each way of letting nodes stay down.
+    if has_stops && (test.states_failures() || test.promises_stops()) {
         features.push("`tolerated_failures`".to_owned());
     }
     for specification in &test.specifications {
@@ -267,7 +274,16 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
     }
-    let stops = events.iter().filter(|step| matches!(step.event, Event::Stop(node) if node < header.nodes)).count();
+    let mut stopped = 0_usize;
+    let mut stops = 0;
+    for step in &*events {
+        match step.event {
+            Event::Stop(node) if node < header.nodes => stopped += 1,
+            Event::Recall(node) if node < header.nodes => stopped = stopped.saturating_sub(1),
+            _ => {}
+        }
+        stops = stops.max(stopped);
+    }
     if stops > test.max_stopped(header.nodes) {
         return Err(format!("`tolerated_failures` of {stops} for {} nodes", header.nodes));
     }

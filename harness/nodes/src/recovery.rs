@@ -3,6 +3,7 @@
 //! All clocks run together, and each message arrives before the next timer fires. No protocol can ask for more, so a
 //! failure here is not one of timing.
 
+use crate::Fault;
 use crate::checker::{AFTER_LAST_REQUEST, Checked, Failure, FailureKind, GoalChoices};
 use crate::event::{Event, RANDOM_LIMIT};
 use crate::links::members;
@@ -12,6 +13,9 @@ use std::ops::Range;
 
 /// Number of longest timeouts within which the nodes must reach the goals, or come closer to them.
 const PATIENCE: u64 = 200;
+/// Number of longest timeouts without that, from which a node returns if it may no longer stay down. An earlier look
+/// would often bring one back because of a passing state, such as an election.
+const RECALL_TIMEOUTS: u64 = 10;
 /// Number of longest timeouts for which a goal that must last is watched.
 const STABLE_TIMEOUTS: u64 = 2;
 
@@ -22,6 +26,16 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
     for node in 0..world.cluster.size() {
         world.take(Event::Restart(node))?;
     }
+    repair_links(world)?;
+
+    match require_goals(world) {
+        // A node could not return when it was needed, so the run has left the contract.
+        Err(failure) if failure.kind == FailureKind::Liveness && missed_node(world).is_some() => Ok(()),
+        result => result,
+    }
+}
+
+fn repair_links(world: &mut World<'_>) -> Checked {
     for link in members(world.broken) {
         let (a, b) = world.links.ends(link);
         world.take(Event::Connect(a, b))?;
@@ -29,8 +43,14 @@ pub(crate) fn recover(world: &mut World<'_>) -> Checked {
     for link in members(world.links.delayed) {
         world.links.delay(link, 0);
     }
-    deliver_all(world)?;
+    deliver_all(world)
+}
 
+fn missed_node(world: &World<'_>) -> Option<usize> {
+    (0..world.cluster.size()).find(|&node| world.is_missed(node))
+}
+
+fn require_goals(world: &mut World<'_>) -> Checked {
     let must_last = world.checkers.iter().any(|checker| checker.must_goal_last());
     let stable_timeouts = if must_last { STABLE_TIMEOUTS } else { 0 };
     // The seed survives shrinking, and is in a pin.
@@ -91,6 +111,9 @@ fn reach_and_keep_goals(
         if failure.kind != FailureKind::Liveness {
             return Err(failure);
         }
+        if stall.recall_node(world)? {
+            continue;
+        }
         let is_late = stall.duration(world) >= patience;
         if is_late || world.counts.inputs > max_inputs {
             if world.test.code.timer.is_some() {
@@ -118,6 +141,9 @@ fn catch_up_without_requests(world: &mut World<'_>) -> Checked {
     while let Err(mut failure) = world.checkers[index].check_goal(&mut world.cluster) {
         if failure.kind != FailureKind::Liveness {
             return Err(failure);
+        }
+        if stall.recall_node(world)? {
+            continue;
         }
         let is_late = stall.duration(world) >= patience;
         if is_late || world.counts.inputs > max_inputs {
@@ -157,6 +183,18 @@ impl Stall {
             *self = now;
         }
         world.time - self.since
+    }
+
+    /// Restarts a node that the others may be waiting for, and gives them their time anew. Returns whether it has.
+    fn recall_node(&mut self, world: &mut World<'_>) -> Result<bool, Box<Failure>> {
+        if self.duration(world) < RECALL_TIMEOUTS * world.test.longest_timeout || !world.allows(Fault::Restart) {
+            return Ok(false);
+        }
+        let Some(node) = missed_node(world) else { return Ok(false) };
+        world.take(Event::Recall(node))?;
+        repair_links(world)?;
+        *self = Self::new(world);
+        Ok(true)
     }
 }
 

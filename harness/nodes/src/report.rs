@@ -26,6 +26,9 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
     }
+    if failed.counts.stops > 0 && !test.states_failures() {
+        lines.push(MINORITY_DOWN.to_owned());
+    }
     if failed.failure.is_lag_when_idle() && test.log.catches_up_without_requests.is_none() {
         lines.push(LAG_WHEN_IDLE.to_owned());
     }
@@ -115,6 +118,8 @@ const LINES_OF_RECOVERY: usize = 24;
 
 const NO_STORAGE: &str = "The nodes have no storage, so a restart loses all their state. If the protocol does not \
     tolerate that, add `.without([Fault::Restart])`.";
+const MINORITY_DOWN: &str = "By default, any minority of the nodes may stay down. If the protocol needs all of them, \
+    add `.tolerated_failures(|_| 0)`. If it needs certain ones, such as a fixed primary, use `may_stay_down`.";
 const LAG_WHEN_IDLE: &str = "Every member must learn the whole log without a further proposal. If the protocol does \
     not promise that, add `.needs_requests_to_catch_up()`.";
 const INDEPENDENT_CLOCKS: &str =

@@ -47,7 +47,8 @@ pub(crate) fn run(world: &mut World<'_>, plan: &Plan) -> Checked {
         focus: 0,
         latest: 0,
     };
-    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(plan, seed))
+    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(plan, seed))?;
+    scheduler.retire_nodes()
 }
 
 struct Scheduler<'a, 'w> {
@@ -111,6 +112,16 @@ impl Scheduler<'_, '_> {
             }
         }
         Ok(())
+    }
+
+    /// Often stops all nodes that the state allows to stay down. A random crash would seldom hit one in such a state.
+    fn retire_nodes(&mut self) -> Checked {
+        if self.world.test.may_stay_down.is_none() || self.rng.bool() {
+            return Ok(());
+        }
+        let mut nodes: Vec<_> = (0..self.world.cluster.size()).collect();
+        self.rng.shuffle(&mut nodes);
+        nodes.into_iter().try_for_each(|node| self.world.take(Event::Stop(node)))
     }
 
     /// Lets the focus begin something just before the next fault. Only some nodes hear of it, and their answers wait.

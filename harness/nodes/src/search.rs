@@ -82,6 +82,11 @@ impl Search {
             let jobs = untested.iter().flat_map(|&size| self.random_jobs(&[size], 1)).collect();
             self.round(jobs)?;
         }
+        // Most runs have no node that stays down, so a short search may have missed them all.
+        while test.steps > 0 && self.tally.lacks_stop(test) && self.tally.runs() < MAX_RUNS_FOR_STOP {
+            let jobs = self.random_jobs(&test.sizes, MIN_ROUND);
+            self.round(jobs)?;
+        }
 
         let mut coverage = self.tally.coverage(test);
         if let Some(reason) = self.tally.vacuity(test) {
@@ -186,3 +191,5 @@ const MEASUREMENTS: usize = 9;
 /// The fewest and the most runs of a round.
 const MIN_ROUND: usize = 8;
 const MAX_ROUND: usize = 512;
+/// Number of runs up to which a search continues until a node has stayed down.
+const MAX_RUNS_FOR_STOP: u64 = 500;

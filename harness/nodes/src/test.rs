@@ -46,6 +46,7 @@ pub(crate) struct Test {
     /// The bound on the clocks' drift, in millionths; `None` if they are independent.
     pub(crate) max_drift: Option<u64>,
     pub(crate) may_crash: Vec<Box<MayCrash>>,
+    pub(crate) may_stay_down: Option<Box<MayCrash>>,
     pub(crate) tolerated_failures: Option<Box<dyn Fn(usize) -> usize + Send + Sync>>,
 
     pub(crate) seed: u64,
@@ -106,9 +107,26 @@ impl Test {
         sizes.clone().filter(|&size| size >= 3).min().or(sizes.max()).expect("a test has a size")
     }
 
-    /// Returns the number of nodes that may stay down for good.
+    /// Returns whether the test says which nodes may stay down, or how many.
+    pub(crate) fn states_failures(&self) -> bool {
+        self.tolerated_failures.is_some() || self.may_stay_down.is_some()
+    }
+
+    /// Returns the most servers that may stay down at once.
     pub(crate) fn max_stopped(&self, servers: usize) -> usize {
-        self.tolerated_failures.as_ref().map_or(0, |tolerated| tolerated(servers).min(servers - 1))
+        let stopped = match &self.tolerated_failures {
+            Some(tolerated) => tolerated(servers),
+            None if self.may_stay_down.is_some() => servers,
+            // Only the protocol knows the quorums of members that change.
+            None if self.has_log() && self.log.members.is_none() => (servers - 1) / 2,
+            None => 0,
+        };
+        stopped.min(servers - 1)
+    }
+
+    /// Returns whether some run should have a server that stays down.
+    pub(crate) fn promises_stops(&self) -> bool {
+        self.sizes.iter().any(|&size| self.max_stopped(size) > 0)
     }
 
     /// Returns a time in the unit of this protocol.

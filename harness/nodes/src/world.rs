@@ -212,6 +212,7 @@ impl<'a> World<'a> {
             }
             Event::Stop(node) => self.stop(node)?,
             Event::Restart(node) => self.restart(node)?,
+            Event::Recall(node) => self.recall(node)?,
             Event::Resume => self.resume()?,
         }
         Ok(())
@@ -243,6 +244,7 @@ impl<'a> World<'a> {
             }
             Event::Stop(node) => self.may_stop(node),
             Event::Restart(node) => !runs(node) && !self.hosts[node].is_stopped,
+            Event::Recall(node) => self.allows(Fault::Restart) && self.is_missed(node),
             Event::Wait | Event::Resume => true,
         }
     }

@@ -10,6 +10,7 @@ mod membership;
 mod mutex;
 mod paxos;
 mod pins;
+mod staying_down;
 mod verdicts;
 
 use proofmark_testing::nodes::{Coverage, Nodes};

@@ -70,7 +70,7 @@ pub(super) fn test<L: ReplicatedLog<Entry>>(
         })
 }
 
-/// Lets the members change to any voters and learners.
+/// Lets the members change to any voters and learners. Any node may then be needed for a quorum.
 pub(super) fn with_changes<L: ReplicatedLog<Entry>>(test: Test<L>) -> Test<L> {
     test.call("set members", |node, random| {
         let nodes = node.start.nodes;
@@ -81,6 +81,7 @@ pub(super) fn with_changes<L: ReplicatedLog<Entry>>(test: Test<L>) -> Test<L> {
         let status = node.core.log().status();
         status.voters.union(&status.learners).map(|member| member.index()).collect()
     })
+    .tolerated_failures(|_| 0)
 }
 
 /// Returns limits of which a random subset is tiny.

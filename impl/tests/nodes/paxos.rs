@@ -26,7 +26,7 @@ fn mutants_are_killed() {
 }
 
 fn fixed(planted: Planted<Bug>) -> Test {
-    test(planted, |config, options| config.pre_vote = options.bool()).tolerated_failures(log::minority)
+    test(planted, |config, options| config.pre_vote = options.bool())
 }
 
 /// Pre-vote stays on, or a removed server would depose leaders.

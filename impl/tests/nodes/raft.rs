@@ -31,7 +31,7 @@ fn mutants_are_killed() {
 }
 
 fn fixed(planted: Planted<Bug>) -> Test {
-    test(planted, |_| {}).tolerated_failures(log::minority)
+    test(planted, |_| {})
 }
 
 fn changing(planted: Planted<Bug>) -> Test {
@@ -45,7 +45,7 @@ fn leases(planted: Planted<Bug>) -> Test {
         // With the drift, this is just below the shortest election timeout of 300 ms.
         config.lease = Some(Duration::from_millis(270));
     };
-    test(planted, with_lease).max_drift(0.1).tolerated_failures(log::minority)
+    test(planted, with_lease).max_drift(0.1)
 }
 
 fn test(planted: Planted<Bug>, adjust: fn(&mut Config)) -> Test {

@@ -232,7 +232,6 @@ fn changing_cluster(exposed: Option<Defect>) -> Nodes<Replica, Option<Disk>> {
 #[test]
 fn passes_with_fixed_members() {
     cluster(None, false)
-        .tolerated_failures(|nodes| (nodes - 1) / 2)
         // Only node 0 can complete the creation of the cluster.
         .may_crash(|nodes, id| id != 0 || nodes.iter().flatten().any(|node| node.applied > LogIndex::ZERO))
         .assert_ok();
@@ -240,7 +239,14 @@ fn passes_with_fixed_members() {
 
 #[test]
 fn passes_with_changing_members() {
-    changing_cluster(None).assert_ok();
+    let lists = |node: &Replica, id| node.raft.config().unique_nodes().any(|member| member.get() == id as u64);
+    changing_cluster(None)
+        // A node that has not joined yet lists nobody.
+        .may_stay_down(move |nodes, id| {
+            let mut running = nodes.iter().flatten();
+            running.clone().any(|node| node.applied > LogIndex::ZERO) && !running.any(|node| lists(node, id))
+        })
+        .assert_ok();
 }
 
 #[test]

@@ -404,12 +404,14 @@ fn changing_cluster(exposed: Option<Defect>) -> Nodes<Replica, Store> {
 
 #[test]
 fn passes_with_fixed_members() {
-    cluster(None).tolerated_failures(|nodes| (nodes - 1) / 2).assert_ok();
+    cluster(None).assert_ok();
 }
 
 #[test]
 fn passes_with_changing_members() {
-    changing_cluster(None).assert_ok();
+    changing_cluster(None)
+        .may_stay_down(|nodes, id| nodes.iter().flatten().all(|node| node.raw.raft.prs().get(id as u64 + 1).is_none()))
+        .assert_ok();
 }
 
 #[test]

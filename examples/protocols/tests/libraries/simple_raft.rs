@@ -96,7 +96,6 @@ fn same_entries(nodes: &[Option<&Replica>]) -> bool {
 fn passes() {
     Nodes::new(Network::Datagrams, Replica::start, Replica::outgoing, Replica::receive)
         .without([Fault::Loss, Fault::Restart])
-        .tolerated_failures(|nodes| (nodes - 1) / 2)
         .tick(10, |node| node.outbox.extend(node.raft.timer_tick()))
         .call("lose a broadcast", |node, random| node.deaf = random)
         .replicated_log(Replica::propose, |node| node.values.clone())

@@ -15,7 +15,8 @@ use std::sync::Arc;
 /// A test has at most one of `replicated_log`, `consensus`, `atomic_commitment` and `lock`. The closures that read a node
 /// are called after its `outgoing`.
 impl<N: 'static, S> Nodes<N, S> {
-    /// Requires `agreement`, `validity` and `no lost decision`, and after the faults `progress` and `catching up`.
+    /// Requires `agreement`, `validity` and `no lost decision`, and after the faults `progress` and `catching up`. By
+    /// default, a minority of the nodes may [stay down](Self::tolerated_failures).
     ///
     /// - `propose` gets a new value: 1, 2 and so on. A node may ignore it, for example if it does not lead.
     /// - `decided` returns all values that the node has decided, in order, including those in a snapshot. Omit the
@@ -59,6 +60,8 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Returns the nodes that must catch up with the log, if not all do. The node with the longest log is asked.
+    ///
+    /// The quorums are then unknown, so also state [which nodes may stay down](Self::may_stay_down).
     #[track_caller]
     pub fn members(mut self, members: impl Fn(&mut N) -> Vec<usize> + Send + Sync + 'static) -> Self {
         set_once(&mut self.test.log.members, "`members`", Arc::new(move |node| members(typed(node))));
@@ -93,6 +96,7 @@ impl<N: 'static, S> Nodes<N, S> {
     ///     |replica, _, value| replica.log.push(value),
     /// )
     /// .without([Fault::Restart, Fault::Reordering])
+    /// .tolerated_failures(|_| 0)
     /// .replicated_log(
     ///     |replica, value| {
     ///         if replica.start.id == 0 {

@@ -62,7 +62,31 @@ impl World<'_> {
             (&self.hosts[servers..], self.test.clients - 1)
         };
         let stopped = peers.iter().filter(|host| host.is_stopped).count();
-        self.test.tolerated_failures.is_some() && stopped < limit && self.may_crash(node)
+        (node < servers || self.test.states_failures())
+            && stopped < limit
+            && self.may_crash(node)
+            && self.may_stay_down(node)
+    }
+
+    /// Returns whether a node stays down although the test no longer allows that.
+    pub(crate) fn is_missed(&self, node: usize) -> bool {
+        self.hosts[node].is_stopped && !self.may_stay_down(node)
+    }
+
+    /// Returns whether the messages to a node can be discarded, since it never returns or they may be lost anyway.
+    pub(super) fn is_gone(&self, node: usize) -> bool {
+        let may_return = || self.test.may_stay_down.is_some() && self.allows(Fault::Restart);
+        self.hosts[node].is_stopped && (self.allows(Fault::Loss) || !may_return())
+    }
+
+    fn may_stay_down(&self, node: usize) -> bool {
+        self.test.may_stay_down.as_ref().is_none_or(|allows| allows(&self.cluster, node))
+    }
+
+    pub(super) fn recall(&mut self, node: usize) -> Checked {
+        self.hosts[node].is_stopped = false;
+        self.cluster.story.result(|| format!("node {node} may no longer stay down"));
+        self.restart(node)
     }
 
     pub(super) fn stop(&mut self, node: usize) -> Checked {

@@ -42,7 +42,7 @@ impl World<'_> {
             if to != from {
                 self.counts.messages += 1;
             }
-            if !self.is_broken(from, to) && !self.hosts[to].is_stopped {
+            if !self.is_broken(from, to) && !self.is_gone(to) {
                 let id = self.links.send(from, to, self.number, message);
                 self.cluster.story.send(id);
             }

@@ -75,6 +75,11 @@ pub(super) enum Bug {
 }
 
 pub(super) fn log(bug: Option<Bug>) -> Nodes<Node, Disk> {
+    log_with_defaults(bug).tolerated_failures(|_| 0)
+}
+
+/// Returns a test that does not say that the log needs its primary.
+pub(super) fn log_with_defaults(bug: Option<Bug>) -> Nodes<Node, Disk> {
     replicas(bug).replicated_log(Node::propose, |node| node.log.clone())
 }
 

@@ -6,8 +6,16 @@ use std::mem::take;
 
 #[test]
 fn paxos_decides_without_a_minority() {
-    let coverage = passes(paxos(None).tolerated_failures(|nodes| (nodes - 1) / 2));
+    let coverage = passes(paxos(None));
+    assert!(coverage.to_string().contains("permanent crashes"), "{coverage}");
     assert!(coverage.decisions > 0 && coverage.messages_per_decision.is_some(), "{coverage}");
+}
+
+#[test]
+fn a_quorum_that_is_too_large_survives_no_failure() {
+    let test = || paxos(Some(Bug::LargeQuorum)).sizes([3]);
+    assert!(violates(test().known_failure("catching up"), "progress").contains("crashes for good"));
+    passes(test().tolerated_failures(|_| 0));
 }
 
 #[test]
@@ -39,6 +47,7 @@ fn a_ballot_has_one_leader_but_a_round_does_not() {
 enum Bug {
     ForgetsVote,
     ClientLearnsItsOwnValue,
+    LargeQuorum,
 }
 
 fn paxos(bug: Option<Bug>) -> Nodes<Node, Disk> {
@@ -112,7 +121,7 @@ impl Node {
     }
 
     fn receive(&mut self, from: usize, message: Message) {
-        let quorum = self.acceptors / 2 + 1;
+        let quorum = self.acceptors / 2 + 1 + usize::from(self.bug == Some(Bug::LargeQuorum));
         match message {
             Message::Prepare(ballot) | Message::Accept((ballot, _)) if ballot < self.disk.promised => {
                 self.outbox.push((from, Message::Refuse(self.disk.promised)));
