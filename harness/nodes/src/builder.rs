@@ -4,7 +4,7 @@ mod specifications;
 
 use crate::checker::log::LogOptions;
 use crate::checker::{Cluster, ERASED, Purpose, typed};
-use crate::clock::{TICK, nanos};
+use crate::clock::{MAX_START, TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
 use crate::{Coverage, Fault, Network, Start, search};
@@ -78,6 +78,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             clients: 0,
             longest_timeout: TICK,
             max_drift: None,
+            max_offset: None,
             may_crash: Vec::new(),
             may_stay_down: None,
             tolerated_failures: None,
@@ -238,6 +239,13 @@ impl<N: 'static, S> Nodes<N, S> {
     pub fn max_drift(mut self, fraction: f64) -> Self {
         assert!((0.0..=1.0).contains(&fraction), "the drift must be from 0 to 1, such as 0.01 for one percent");
         self.test.max_drift = Some((fraction * 1e6) as u64);
+        self
+    }
+
+    /// Lets the clocks start between zero and this time, for a protocol that relies on synchronised clocks. From there
+    /// they drift apart as [`Self::max_drift`] allows. By default, they start up to 1,000 longest timeouts apart.
+    pub fn max_offset(mut self, bound: Duration) -> Self {
+        self.test.max_offset = Some(nanos(bound).min(MAX_START));
         self
     }
 }

@@ -4,14 +4,16 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
-/// The clock of one node. It starts at zero, and never goes back, not even in a restart. Its clones show the same time.
+/// The clock of one node. It never goes back, not even in a restart. Its clones show the same time.
+///
+/// The clocks of different nodes [start at different times](crate::Nodes::max_offset).
 #[derive(Clone, Debug)]
 pub struct Clock {
     nanos: Arc<AtomicU64>,
 }
 
 impl Clock {
-    /// Returns the time since the start of the run.
+    /// Returns the time on this clock.
     pub fn now(&self) -> Duration {
         Duration::from_nanos(self.nanos())
     }
@@ -21,13 +23,13 @@ impl Clock {
         *ORIGIN + self.now()
     }
 
-    /// Converts an `Instant`, such as a deadline of that code, to the time since the start of the run.
+    /// Converts an `Instant`, such as a deadline of that code, to a time on this clock.
     pub fn time_of(&self, instant: Instant) -> Duration {
         instant.saturating_duration_since(*ORIGIN)
     }
 
-    pub(crate) fn new() -> Self {
-        Self { nanos: Arc::default() }
+    pub(crate) fn new(nanos: u64) -> Self {
+        Self { nanos: Arc::new(AtomicU64::new(nanos)) }
     }
 
     pub(crate) fn nanos(&self) -> u64 {
@@ -46,5 +48,7 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
 
 /// Nanoseconds between two ticks.
 pub(crate) const TICK: u64 = 1_000_000;
+/// The latest time at which a clock starts: 1,000 days, in nanoseconds.
+pub(crate) const MAX_START: u64 = 1_000 * 24 * 3_600 * 1_000_000_000;
 
 static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);

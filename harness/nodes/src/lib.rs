@@ -56,7 +56,7 @@
 //! # The parts of a test
 //! | Part | Methods |
 //! | --- | --- |
-//! | the faults that the protocol tolerates | [`Network`], [`without`](Nodes::without), [`tolerated_failures`](Nodes::tolerated_failures), [`may_stay_down`](Nodes::may_stay_down), [`max_drift`](Nodes::max_drift) |
+//! | the faults that the protocol tolerates | [`Network`], [`without`](Nodes::without), [`tolerated_failures`](Nodes::tolerated_failures), [`may_stay_down`](Nodes::may_stay_down), [`max_drift`](Nodes::max_drift), [`max_offset`](Nodes::max_offset) |
 //! | its storage, which survives a crash | [`crash`](Nodes::crash), or a shared handle such as an `Rc` |
 //! | its time | [`tick`](Nodes::tick) or [`deadline`](Nodes::deadline) |
 //! | a ready specification | [`replicated_log`](Nodes::replicated_log), [`consensus`](Nodes::consensus), [`atomic_commitment`](Nodes::atomic_commitment) or [`lock`](Nodes::lock) |

@@ -5,7 +5,9 @@
 //! stored. Older files have those texts as the actions of their steps. The constant `test` names the test.
 
 use crate::checker::{FailureKind, Purpose, model};
+use crate::clock::MAX_START;
 use crate::event::{Event, Numbered, RANDOM_LIMIT};
+use crate::links::MAX_NODES;
 use crate::run::{Context, Failed, Job, Source};
 use crate::shrink::{MAX_REPETITIONS, Shrunk};
 use crate::test::Test;
@@ -22,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The conditions under which the events have failed.
 #[derive(Serialize, Deserialize)]
@@ -29,6 +32,9 @@ struct Header {
     version: u32,
     nodes: usize,
     seed: u64,
+    /// The nanoseconds at which each node's clock starts. In version 1, all start at zero.
+    #[serde(default)]
+    clocks: Vec<u64>,
     /// The names of the specifications, by the indices in the events.
     specifications: Vec<String>,
     /// The [features] of the test that the failure relies on.
@@ -60,6 +66,7 @@ pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> Files {
         version: VERSION,
         nodes: setup.servers,
         seed: setup.seed,
+        clocks: setup.clocks[..setup.servers + test.clients].to_vec(),
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
         needs: features(test, Some(failed)),
         is_flaky: shrunk.is_flaky,
@@ -123,7 +130,9 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
     let is_restricted = test.may_stay_down.is_some() || !test.may_crash.is_empty();
     let mut lacks_stop = is_restricted && events.iter().any(|numbered| matches!(numbered.event, Event::Stop(_)));
 
-    let exact = Job::replay(Setup { servers: header.nodes, seed: header.seed }, &events).told();
+    let mut setup = Setup::new(header.nodes, header.seed);
+    setup.clocks[..header.clocks.len()].copy_from_slice(&header.clocks);
+    let exact = Job::replay(setup, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
     let loose = Job { source: Source::LooseTrace(events), ..exact.clone() };
     let runs = if header.is_flaky { MAX_REPETITIONS } else { 2 };
@@ -241,8 +250,11 @@ fn read(saved: &Saved) -> Result<(Header, Vec<Numbered>), String> {
     let mut actions = texts.into_iter();
     let header: Header = serde_json::from_str(actions.next().unwrap_or_default())
         .map_err(|error| format!("its run has no header: {error}"))?;
-    if saved.schema != SCHEMA || header.version != VERSION {
+    if saved.schema != SCHEMA || !(1..=VERSION).contains(&header.version) {
         return Err("it has another version of the format than this program reads".to_owned());
+    }
+    if header.clocks.len() > MAX_NODES || header.clocks.iter().any(|&time| time > MAX_START) {
+        return Err("its clocks are out of range".to_owned());
     }
 
     let mut events: Vec<Numbered> = Vec::new();
@@ -274,6 +286,11 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
     }
+    let latest = header.clocks.iter().copied().max().unwrap_or(0);
+    if test.max_offset.is_some_and(|bound| latest > bound) {
+        return Err(format!("a `max_offset` of {:?}", Duration::from_nanos(latest)));
+    }
+
     let mut stopped = 0_usize;
     let mut stops = 0;
     for step in &*events {
@@ -303,4 +320,4 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
 
 const KIND: &str = "nodes";
 const RUN: &str = "run";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;

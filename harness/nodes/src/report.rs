@@ -32,6 +32,11 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     if failed.failure.is_lag_when_idle() && test.log.catches_up_without_requests.is_none() {
         lines.push(LAG_WHEN_IDLE.to_owned());
     }
+    // Only shrinking shows that the offsets matter.
+    if failed.trace.setup.has_offsets() && test.max_offset.is_none() && failed.description.is_some() && !shrunk.is_flaky
+    {
+        lines.push(OFFSETS.to_owned());
+    }
     let may_need_clocks = ["mutual exclusion", "rising tokens", "fresh reads"].contains(&failed.failure.rule.as_str());
     if may_need_clocks && test.code.timer.is_some() && test.max_drift.is_none() {
         lines.push(INDEPENDENT_CLOCKS.to_owned());
@@ -122,6 +127,8 @@ const MINORITY_DOWN: &str = "By default, any minority of the nodes may stay down
     add `.tolerated_failures(|_| 0)`. If it needs certain ones, such as a fixed primary, use `may_stay_down`.";
 const LAG_WHEN_IDLE: &str = "Every member must learn the whole log without a further proposal. If the protocol does \
     not promise that, add `.needs_requests_to_catch_up()`.";
+const OFFSETS: &str = "The nodes' clocks start at different times. If the protocol relies on synchronised clocks, add \
+    `.max_offset(DURATION)`.";
 const INDEPENDENT_CLOCKS: &str =
     "The nodes' clocks are independent. If the protocol relies on leases, add `.max_drift(FRACTION)`.";
 const FLAKY: &str = "The code is flaky: the same events lead to different runs. Take random numbers from `Start::seed` \

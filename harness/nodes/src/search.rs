@@ -183,7 +183,12 @@ impl Search {
     }
 
     fn job(&mut self, servers: usize, source: Source) -> Job {
-        Job { setup: Setup { servers, seed: self.rng.u64(..) }, source, recovers: true, is_told: false }
+        let mut setup = Setup::new(servers, self.rng.u64(..));
+        // An offset is a fault, so the runs without faults have none.
+        if matches!(source, Source::Plan(_)) {
+            setup = setup.with_offsets(&self.context.test);
+        }
+        Job { setup, source, recovers: true, is_told: false }
     }
 }
 

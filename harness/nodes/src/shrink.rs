@@ -1,4 +1,5 @@
-//! Shrinks a failed run: first its phases, then its events, and then those of its recovery.
+//! Shrinks a failed run: first its phases, then its events and the offsets of its clocks, and then the events of
+//! its recovery.
 
 use crate::checker::FailureKind;
 use crate::event::{Event, Numbered};
@@ -81,6 +82,7 @@ impl Shrinker<'_> {
 
     fn shrink_run(&mut self, source: &Source) {
         self.recovers = true;
+        self.remove_offsets();
         if let Source::Plan(plan) = source {
             self.shrink_plan(plan.clone());
         }
@@ -102,7 +104,7 @@ impl Shrinker<'_> {
 
         let mut rng = Rng::with_seed(self.best.trace.setup.seed);
         while !self.is_exhausted() && length(&self.best) > SHORT_ENOUGH {
-            let setup = Setup { servers: test.measured_size(), seed: rng.u64(..) };
+            let setup = Setup::new(test.measured_size(), rng.u64(..)).with_offsets(test);
             let source = Source::Plan(Plan::draw(&mut rng, test.specifications.len()));
             self.recovers = true;
             let Some(other) = self.fails(Job { setup, source: source.clone(), recovers: true, is_told: false }) else {
@@ -116,6 +118,20 @@ impl Shrinker<'_> {
             }
         }
         self.recovers = recovers;
+    }
+
+    /// Lets all clocks start at zero, or else single ones, so that a report blames only the offsets that matter.
+    fn remove_offsets(&mut self) {
+        let setup = self.best.trace.setup;
+        let events = |shrinker: &Self| Source::Trace(shrinker.best.events().to_vec());
+        if !setup.has_offsets() || self.improves(Setup::new(setup.servers, setup.seed), events(self)) {
+            return;
+        }
+        for node in (0..setup.clocks.len()).filter(|&node| setup.clocks[node] > 0) {
+            let mut simpler = self.best.trace.setup;
+            simpler.clocks[node] = 0;
+            self.improves(simpler, events(self));
+        }
     }
 
     /// Deletes phases. They react to the nodes, so the others often keep their effect where single events would not.
@@ -138,6 +154,7 @@ impl Shrinker<'_> {
             self.simplify_events();
             self.delete_events(Source::LooseTrace);
             self.delete_windows();
+            self.remove_offsets();
             if self.best.events().len() == before || self.is_exhausted() {
                 return;
             }

@@ -45,6 +45,8 @@ pub(crate) struct Test {
     pub(crate) longest_timeout: u64,
     /// The bound on the clocks' drift, in millionths; `None` if they are independent.
     pub(crate) max_drift: Option<u64>,
+    /// The bound on the difference between the clocks at the start, in nanoseconds.
+    pub(crate) max_offset: Option<u64>,
     pub(crate) may_crash: Vec<Box<MayCrash>>,
     pub(crate) may_stay_down: Option<Box<MayCrash>>,
     pub(crate) tolerated_failures: Option<Box<dyn Fn(usize) -> usize + Send + Sync>>,

@@ -9,15 +9,17 @@ mod time;
 
 use crate::checker::{AnyNode, Checked, Checker, Cluster, Purpose};
 use crate::event::{Event, Numbered};
-use crate::links::{AnyMessage, LinkSet, Links};
+use crate::links::{AnyMessage, LinkSet, Links, MAX_NODES};
 use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
+use proofmark_check::text::all_of;
 use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
 
 pub(crate) struct World<'a> {
     pub(crate) test: &'a Test,
@@ -50,6 +52,8 @@ pub(crate) struct World<'a> {
 pub(crate) struct Setup {
     pub(crate) servers: usize,
     pub(crate) seed: u64,
+    /// The nanoseconds at which each node's clock starts.
+    pub(crate) clocks: [u64; MAX_NODES],
 }
 
 /// The part of a run that another thread can read if it hangs. It has a cache line of its own.
@@ -144,15 +148,22 @@ impl<'a> World<'a> {
             self.checkers.push((specification.new_checker)(&self.cluster, &self.test.log));
         }
 
+        let setup = self.journal.trace().setup;
+        let clocks = &setup.clocks[..self.cluster.size()];
+        if setup.has_offsets() {
+            let times = || Vec::from_iter(clocks.iter().map(|&nanos| format!("{:.1?}", Duration::from_nanos(nanos))));
+            self.cluster.story.result(|| format!("the clocks of the nodes start at {}", all_of(&times())));
+        }
+
         let mut rng = Rng::with_seed(self.seed);
-        for node in 0..self.cluster.size() {
+        for (node, &time) in clocks.iter().enumerate() {
             self.hosts.push(Host {
                 storage: (self.test.code.new_storage)(),
                 rng: Rng::with_seed(rng.u64(..)),
                 starts: 0,
                 is_stopped: false,
                 pending_crash: None,
-                clock: Clock::new(),
+                clock: Clock::new(time),
                 drift: if rng.bool() { self.test.max_drift.unwrap_or(0) } else { 0 },
                 next_timer: None,
                 last_timer: None,
@@ -322,6 +333,28 @@ impl<'a> World<'a> {
 
     fn count(&mut self, fault: Fault) {
         self.counts.faults[fault as usize] += 1;
+    }
+}
+
+impl Setup {
+    /// Returns a setup in which all clocks start at zero.
+    pub(crate) fn new(servers: usize, seed: u64) -> Self {
+        Self { servers, seed, ..Self::default() }
+    }
+
+    /// Lets the clocks start at different times. Many are at an end of the range, where a bound is most likely to fail.
+    pub(crate) fn with_offsets(mut self, test: &Test) -> Self {
+        // The nodes' own seeds come from another sequence.
+        let mut rng = Rng::with_seed(self.seed.rotate_left(32));
+        let latest = test.max_offset.unwrap_or_else(|| test.longest_timeout * [1, 10, 1_000][rng.usize(..3)]);
+        for time in &mut self.clocks[..self.servers + test.clients] {
+            *time = [0, latest, rng.u64(..=latest)][rng.usize(..3)];
+        }
+        self
+    }
+
+    pub(crate) fn has_offsets(&self) -> bool {
+        self.clocks.iter().any(|&time| time > 0)
     }
 }
 

@@ -52,6 +52,7 @@ fn crashes_and_clocks_stay_within_their_limits() {
             .invariant("at most one is down", move |nodes| down(nodes) <= 1)
             .sometimes("one is down", move |nodes| down(nodes) == 1)
             .max_drift(0.1)
+            .max_offset(Duration::ZERO)
             .invariant("bounded drift", |nodes| !drifts(nodes, 0.100_001))
             .sometimes("full drift", |nodes| drifts(nodes, 0.099))
     });
@@ -62,7 +63,22 @@ fn crashes_and_clocks_stay_within_their_limits() {
             .invariant("allowed crashes", move |nodes| {
                 down(nodes) <= 1 && nodes[0].is_some_and(|probe| probe.start.restarts == 0)
             })
+            .max_offset(Duration::ZERO)
             .sometimes("independent clocks", |nodes| drifts(nodes, 2.0))
+    });
+}
+
+#[test]
+fn clocks_start_at_different_times_within_the_stated_bound() {
+    let all = ["batch", "late timer", "notice", "restart"];
+    sees(&all, Network::Connections, |test| {
+        test.max_drift(0.0).sometimes("far apart", |nodes| offset(nodes) == PERIOD * 1_000)
+    });
+    sees(&all, Network::Connections, |test| {
+        test.max_drift(0.0)
+            .max_offset(PERIOD / 3)
+            .invariant("bounded offset", |nodes| offset(nodes) <= PERIOD / 3)
+            .sometimes("full offset", |nodes| offset(nodes) == PERIOD / 3)
     });
 }
 
@@ -122,6 +138,11 @@ fn with_random_events(pin: &Path) -> String {
 fn drifts(nodes: &[Option<&Probe>], fraction: f64) -> bool {
     let times = nodes.iter().flatten().map(|probe| probe.start.clock.now());
     times.clone().max() > times.min().map(|least| least.mul_f64(1.0 + fraction))
+}
+
+fn offset(nodes: &[Option<&Probe>]) -> Duration {
+    let times = nodes.iter().flatten().map(|probe| probe.start.clock.now());
+    times.clone().max().unwrap_or_default().abs_diff(times.min().unwrap_or_default())
 }
 
 fn probes(network: Network, seen: &Seen) -> Nodes<Probe, Disk> {

@@ -1,5 +1,6 @@
 //! A server that grants leases to its clients.
 
+use super::pins::file_in;
 use super::{is_vacuous, passes, violates};
 use proofmark_testing::nodes::{Clock, Fault, LockState, Network, Nodes, Start};
 use std::mem::take;
@@ -19,7 +20,25 @@ fn a_paused_holder_misses_the_end_of_its_lease() {
 
 #[test]
 fn a_lease_counts_from_its_request() {
-    violates(lease(Some(Bug::CountsFromGrant)), "mutual exclusion");
+    let report = violates(lease(Some(Bug::CountsFromGrant)), "mutual exclusion");
+    assert!(!report.contains("start at"), "{report}");
+}
+
+#[test]
+fn a_lease_must_not_compare_two_clocks() {
+    let report = violates(comparing_clocks().known_failure("`progress`"), "mutual exclusion");
+    assert!(report.contains("the clocks of the nodes start at "), "{report}");
+    assert!(report.contains("add `.max_offset(DURATION)`"), "{report}");
+
+    let file = file_in(&report);
+    assert!(violates(comparing_clocks().pin_file(&file), "mutual exclusion").contains("pinned in"));
+    is_vacuous(comparing_clocks().max_offset(MARGIN).pin_file(file), "needs a `max_offset` of");
+}
+
+#[test]
+fn a_lease_tolerates_only_the_offset_that_its_margin_covers() {
+    passes(comparing_clocks().max_offset(MARGIN));
+    violates(comparing_clocks().max_offset(MARGIN * 2), "mutual exclusion");
 }
 
 #[test]
@@ -31,6 +50,12 @@ fn a_lock_with_one_client_is_vacuous() {
 enum Bug {
     TrustsItsTimer,
     CountsFromGrant,
+    CountsOnServerClock,
+}
+
+/// The clocks run at the same rate, so only their offsets can do harm.
+fn comparing_clocks() -> Nodes<Node, u64> {
+    lease(Some(Bug::CountsOnServerClock)).max_drift(0.0)
 }
 
 /// The storage has the server's latest token.
@@ -73,6 +98,7 @@ impl Node {
         let now = self.clock.now();
         match message {
             Message::Ask(since) if self.end.is_none() => {
+                let since = if self.bug == Some(Bug::CountsOnServerClock) { now } else { since };
                 self.token += 1;
                 self.end = Some(now + LEASE + MARGIN);
                 self.outbox.push((from, Message::Grant { since, token: self.token }));
