@@ -283,8 +283,9 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Limits the memory to which a closure that does not return may grow the process. The default is 80 % of the memory
-    /// that is available.
+    /// Limits the memory of the process, which includes the nodes and the messages in flight. A search that reaches it
+    /// is *incomplete*, and a closure that grows far beyond it without returning ends the process. The default is 80 %
+    /// of the memory that is available, and the runs always get 256 MiB.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.test.max_memory = Some(bytes);
         self

@@ -168,6 +168,8 @@ pub(crate) enum FailureKind {
     Hang,
     /// The run cannot be judged.
     Incomplete,
+    /// The process has reached its memory limit, for which another run may be to blame.
+    Memory,
 }
 
 /// For each reason to call a test vacuous, whether a run has refuted it.
@@ -233,7 +235,7 @@ impl Failure {
     }
 
     pub(crate) fn headline(&self) -> String {
-        if self.kind == FailureKind::Incomplete {
+        if matches!(self.kind, FailureKind::Incomplete | FailureKind::Memory) {
             return format!("The `Nodes` test is incomplete: {}", self.detail);
         }
         format!("The nodes violate `{}`: {}", self.rule, self.detail)
@@ -241,7 +243,7 @@ impl Failure {
 
     /// Returns whether the run has gone on until the search gave up.
     pub(crate) fn is_endless(&self) -> bool {
-        matches!(self.kind, FailureKind::Liveness | FailureKind::Incomplete)
+        matches!(self.kind, FailureKind::Liveness | FailureKind::Incomplete | FailureKind::Memory)
     }
 
     /// Returns whether a member has failed to catch up only once the requests had ended.

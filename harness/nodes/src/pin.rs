@@ -147,6 +147,9 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
         if let Some(failed) = run.failed
             && context.known(&failed.failure).is_none()
         {
+            if failed.failure.kind == FailureKind::Memory {
+                return Err(Refusal::Fails(report::out_of_memory(&failed.failure)));
+            }
             let shrunk = Shrunk { failed, is_flaky: header.is_flaky, is_cut_short: false };
             context.print_output(&shrunk);
             let lines = page::of(test, &shrunk).save_for_pin(file).lines;

@@ -1,5 +1,6 @@
 //! The text of a failure: the broken rule, the events, and the state of each node.
 
+use crate::checker::Failure;
 use crate::run::Failed;
 use crate::shrink::Shrunk;
 use crate::story::Entry;
@@ -52,6 +53,14 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
 
 pub(crate) fn vacuous(reason: &str) -> String {
     format!("The `Nodes` test is vacuous: {reason}")
+}
+
+/// Returns the report of a test at its memory limit. It has no run, since none would repeat that.
+pub(crate) fn out_of_memory(failure: &Failure) -> String {
+    format!(
+        "{}\nSend smaller messages, set fewer `threads` or smaller `sizes`, or raise `max_memory`.",
+        failure.headline()
+    )
 }
 
 /// Returns the lines of the events, and those of the nodes at the end.

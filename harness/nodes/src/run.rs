@@ -10,20 +10,23 @@ use crate::test::Test;
 use crate::world::{Counts, Journal, Setup, Trace, World};
 use crate::{recovery, report};
 use proofmark_check::internal::MemoryLimit;
+use proofmark_check::memory;
 use proofmark_check::text::all_of;
 use proofmark_child::internal::output;
 use proofmark_engine::internal::link::{Catcher, Fatal};
 use proofmark_engine::internal::pool::{self, Control, Work};
 use std::borrow::Cow;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// The data that all runs of a test share.
 pub(crate) struct Context {
     pub(crate) test: Test,
     catcher: Catcher,
-    memory_limit: u64,
+    memory_limit: MemoryLimit,
+    /// That limit, once the process has exceeded it. Each run then ends at its next input.
+    exceeded_limit: OnceLock<u64>,
 }
 
 /// A run that is to be done.
@@ -82,13 +85,19 @@ pub(crate) struct Description {
 
 impl Context {
     pub(crate) fn new(test: Test) -> Arc<Self> {
-        let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory)).whole();
-        Arc::new(Self { catcher: Catcher::install(), memory_limit, test })
+        let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory));
+        Arc::new(Self { catcher: Catcher::install(), memory_limit, exceeded_limit: OnceLock::new(), test })
     }
 
     /// Performs runs, and returns those up to the first failure that is not known. None starts after the deadline.
     pub(crate) fn perform(self: &Arc<Self>, jobs: Vec<Job>, deadline: Option<Instant>) -> Vec<Finished> {
         let mut control = |_| {
+            // The size of a message is unknown, so only the memory of the process shows what those in flight take.
+            let resident = memory::resident();
+            let limit = self.memory_limit.current(resident);
+            if resident > limit {
+                let _ = self.exceeded_limit.set(limit);
+            }
             if deadline.is_some_and(|deadline| Instant::now() >= deadline) { Control::Stop } else { Control::Continue }
         };
         pool::perform(
@@ -103,18 +112,23 @@ impl Context {
         self.perform(vec![job], None).remove(0)
     }
 
+    pub(crate) fn is_out_of_memory(&self) -> bool {
+        self.exceeded_limit.get().is_some()
+    }
+
     /// Repeats a failure between the lines that mark its output. A flaky run would print that of another, and a hang
     /// would cost a further thread.
     pub(crate) fn print_output(self: &Arc<Self>, shrunk: &Shrunk) {
         let failed = &shrunk.failed;
-        if !shrunk.is_flaky && failed.failure.kind != FailureKind::Hang {
+        if !shrunk.is_flaky && failed.failure.kind != FailureKind::Hang && !self.is_out_of_memory() {
             output::marked(|| self.perform_one(Job::replay(failed.trace.setup, failed.events())));
         }
     }
 
-    /// Returns the index of the `known_failure` that matches a failure. A hang never does, since it costs a thread.
+    /// Returns the index of the `known_failure` that matches a failure. A hang never does, since it costs a thread,
+    /// and no search continues past the memory limit.
     pub(crate) fn known(&self, failure: &Failure) -> Option<usize> {
-        if failure.kind == FailureKind::Hang {
+        if matches!(failure.kind, FailureKind::Hang | FailureKind::Memory) {
             return None;
         }
         let headline = failure.headline();
@@ -196,7 +210,7 @@ impl Work for Round {
     }
 
     fn memory_limit(&self) -> u64 {
-        self.context.memory_limit
+        self.context.memory_limit.whole()
     }
 
     fn report_growth(&self, journal: &Journal, message: String) {
@@ -225,7 +239,7 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
         result.unwrap_or_else(|text| Err(Failure::new(FailureKind::Panic, "no panic", text)))
     };
 
-    let mut world = World::new(&context.test, job.setup, journal, job.is_told);
+    let mut world = World::new(&context.test, job.setup, journal, &context.exceeded_limit, job.is_told);
     let mut finished = Finished::default();
     let mut result = catch(&mut || take_events(&mut world, &job.source, &mut finished.measures));
     finished.early_events = journal.trace().events.len();

@@ -104,7 +104,7 @@ impl Search {
     /// Tells nodes that never decide anything, which is most likely a mistake in the closures, from a bug.
     fn run_without_faults(&mut self) -> Result<(), String> {
         let size = self.context.test.measured_size();
-        let job = self.job(size, Source::Trace(Vec::new())).told();
+        let job = self.job(size, Source::Trace(Vec::new()));
         let run = self.context.perform_one(job.clone());
         let Some(failed) = run.failed else { return Ok(()) };
 
@@ -112,7 +112,9 @@ impl Search {
         if is_stuck && self.context.test.has(Purpose::Decisions) {
             // That run has tried only one kind of request, and a measurement tries another.
             let measurement = self.job(size, Source::Measurement);
-            if self.context.perform_one(measurement).decisions == 0 {
+            if self.context.perform_one(measurement).decisions == 0 && !self.context.is_out_of_memory() {
+                // A description formats each message, so only a report gets one.
+                let failed = self.context.perform_one(job.told()).failed.unwrap_or(failed);
                 let reason = "nothing is decided even without faults; check the closures and the longest timeout";
                 return Err(report::vacuous(&format!("{reason}\n{}", report::events(&self.context.test, &failed))));
             }
@@ -146,6 +148,9 @@ impl Search {
     }
 
     fn explain(&mut self, job: &Job, failed: Failed) -> String {
+        if failed.failure.kind == FailureKind::Memory {
+            return report::out_of_memory(&failed.failure);
+        }
         let mut shrunk = shrink::shrink(&self.context, job, failed);
         if shrunk.is_flaky && shrunk.failed.description.is_none() {
             shrunk = self.find_described(&shrunk.failed).unwrap_or(shrunk);

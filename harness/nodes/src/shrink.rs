@@ -34,7 +34,7 @@ pub(crate) fn shrink(context: &Arc<Context>, job: &Job, failed: Failed) -> Shrun
     };
     shrinker.describe();
     if shrinker.best.description.is_none() {
-        return Shrunk { failed: shrinker.best, is_flaky: true, is_cut_short: true };
+        return Shrunk { failed: shrinker.best, is_flaky: !context.is_out_of_memory(), is_cut_short: true };
     }
     let described = shrinker.best.clone();
 
@@ -46,7 +46,7 @@ pub(crate) fn shrink(context: &Arc<Context>, job: &Job, failed: Failed) -> Shrun
 
     shrinker.describe();
     if shrinker.best.description.is_none() {
-        return Shrunk { failed: described, is_flaky: true, is_cut_short: true };
+        return Shrunk { failed: described, is_flaky: !context.is_out_of_memory(), is_cut_short: true };
     }
     Shrunk { failed: shrinker.best, is_flaky: shrinker.is_flaky, is_cut_short }
 }
@@ -67,7 +67,7 @@ impl Shrinker<'_> {
         for _ in 0..MAX_REPETITIONS {
             let job = Job::replay(self.best.trace.setup, self.best.events()).told();
             let Some(failed) = self.fails(job) else {
-                self.is_flaky = true;
+                self.is_flaky |= !self.context.is_out_of_memory();
                 if self.is_exhausted() {
                     return;
                 }
@@ -237,7 +237,7 @@ impl Shrinker<'_> {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.steps_left == 0 || Instant::now() >= self.deadline
+        self.steps_left == 0 || Instant::now() >= self.deadline || self.context.is_out_of_memory()
     }
 }
 

@@ -7,18 +7,18 @@ mod crashes;
 mod network;
 mod time;
 
-use crate::checker::{AnyNode, Checked, Checker, Cluster, Purpose};
+use crate::checker::{AnyNode, Checked, Checker, Cluster, Failure, FailureKind, Purpose};
 use crate::event::{Event, Numbered};
 use crate::links::{AnyMessage, LinkSet, Links, MAX_NODES};
 use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
-use proofmark_check::text::all_of;
+use proofmark_check::text::{all_of, bytes, plural};
 use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 pub(crate) struct World<'a> {
@@ -35,6 +35,8 @@ pub(crate) struct World<'a> {
     /// Nanoseconds that have passed for all nodes together.
     pub(crate) time: u64,
     pub(crate) journal: &'a Journal,
+    /// The memory limit, once the process has exceeded it.
+    exceeded_limit: &'a OnceLock<u64>,
     /// The nodes that have crashed. They stay until the run ends, since a destructor may write to the storage.
     pub(crate) crashed: Vec<AnyNode>,
     pub(crate) seed: u64,
@@ -108,7 +110,13 @@ struct Host {
 
 impl<'a> World<'a> {
     /// Returns a world without nodes. It calls none of the user's closures.
-    pub(crate) fn new(test: &'a Test, setup: Setup, journal: &'a Journal, is_told: bool) -> Self {
+    pub(crate) fn new(
+        test: &'a Test,
+        setup: Setup,
+        journal: &'a Journal,
+        exceeded_limit: &'a OnceLock<u64>,
+        is_told: bool,
+    ) -> Self {
         let size = setup.servers + test.clients;
         let mut trace = journal.trace();
         trace.setup = setup;
@@ -133,6 +141,7 @@ impl<'a> World<'a> {
             counts: Counts::default(),
             time: 0,
             journal,
+            exceeded_limit,
             crashed: Vec::new(),
             hosts: Vec::new(),
             seed: setup.seed,
@@ -318,6 +327,7 @@ impl<'a> World<'a> {
 
     /// Fills the outbox, and judges the node.
     fn take_outputs(&mut self, node: usize) -> Checked {
+        self.check_memory()?;
         (self.test.code.outgoing)(self.cluster.erased(node), &mut self.outbox);
         self.read_deadline(node);
 
@@ -329,6 +339,13 @@ impl<'a> World<'a> {
             }
         }
         result
+    }
+
+    fn check_memory(&self) -> Checked {
+        let Some(&limit) = self.exceeded_limit.get() else { return Ok(()) };
+        let messages = plural(self.links.in_flight, "message", "messages");
+        let detail = format!("it reached its `max_memory` of {} in a run with {messages} in flight", bytes(limit));
+        Err(Failure::new(FailureKind::Memory, "memory", detail))
     }
 
     fn count(&mut self, fault: Fault) {
