@@ -26,6 +26,7 @@ fn a_lease_counts_from_its_request() {
 
 #[test]
 fn a_lease_must_not_compare_two_clocks() {
+    // A client whose clock is ahead never holds its lease, which breaks `progress`.
     let report = violates(comparing_clocks().known_failure("`progress`"), "mutual exclusion");
     assert!(report.contains("the clocks of the nodes start at "), "{report}");
     assert!(report.contains("add `.max_offset(DURATION)`"), "{report}");
@@ -33,6 +34,15 @@ fn a_lease_must_not_compare_two_clocks() {
     let file = file_in(&report);
     assert!(violates(comparing_clocks().pin_file(&file), "mutual exclusion").contains("pinned in"));
     is_vacuous(comparing_clocks().max_offset(MARGIN).pin_file(file), "needs a `max_offset` of");
+}
+
+#[test]
+fn a_stored_pin_keeps_the_offsets_of_its_clocks() {
+    // Never edit this file: it stands for the pins that users have stored.
+    let file = "../../tests/data/node-pins/87267415/compared-clocks.json";
+    let report = violates(comparing_clocks().pin_file(file), "mutual exclusion");
+    assert!(report.ends_with(&format!("pinned in: {file}")), "{report}");
+    passes(lease(None).pin_file(file));
 }
 
 #[test]
