@@ -102,8 +102,8 @@ fn sees(expected: &[&str], network: Network, contract: impl Fn(Nodes<Probe, Disk
 /// Returns a pin with random events, whatever the contract. Users have stored these names, so they must stay.
 fn with_random_events(pin: &Path) -> String {
     let mut pin: Value = serde_json::from_slice(&fs::read(pin).unwrap()).unwrap();
-    let steps = pin["steps"].as_array_mut().unwrap();
-    steps.truncate(1);
+    let run = pin["constants"]["run"].as_array_mut().unwrap();
+    run.truncate(1);
 
     let mut rng = Rng::with_seed(1);
     for number in 1..400 {
@@ -126,11 +126,10 @@ fn with_random_events(pin: &Path) -> String {
             13 => json!({"CrashInStep": {"node": node, "sent": to.checked_sub(1), "random": 0}}),
             14..17 => json!({"Restart": node}),
             17 => json!("Resume"),
+            18 => json!({"Recall": node}),
             _ => json!({"Deliver": message}),
         };
-        let mut step = steps[0].clone();
-        step["action"] = json!({"number": number, "event": event}).to_string().into();
-        steps.push(step);
+        run.push(json!({"number": number, "event": event}).to_string().into());
     }
     pin.to_string()
 }
