@@ -76,6 +76,7 @@ mod events;
 mod failed_calls;
 mod failure;
 mod faults;
+mod gaps;
 mod groups;
 mod host;
 mod long_walk;
@@ -97,6 +98,12 @@ mod test;
 mod timers;
 
 pub use coverage::Coverage;
+
+/// Items for our own crates.
+#[doc(hidden)]
+pub mod internal {
+    pub use super::gaps::KINDS;
+}
 
 use faults::{Faults, KINDS};
 use proofmark_disk::Durability;
@@ -385,7 +392,6 @@ impl<M, C> CrashTest<M, C> {
     /// ```
     pub fn all_faults(mut self) -> Self {
         self.options.faults.has_rare = true;
-        self.recovery.compares_after_errors = true;
         self
     }
 
@@ -483,13 +489,20 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
+    /// Accepts these gaps, such as `partly-judged`. A test with a gap fails, and prints the call that accepts it. This
+    /// adds to the names of [`Driver::accept`], and either method can name the gaps of the other.
+    pub fn accept<'a>(self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        Self { driver: self.driver.accept(gaps), ..self }
+    }
+
     /// Sets the seed of the runs and of the sampled crash states, as [`Driver::seed`] does.
     pub fn seed(self, seed: u64) -> Self {
         Self { driver: self.driver.seed(seed), ..self }
     }
 
     /// Limits the real time of the search, as [`Driver::time_limit`] does. The kinds of fault then take turns. If the
-    /// limit cuts them short, the result is *incomplete*, unless the driver is a [`sample`](Driver::sample).
+    /// limit cuts them short, the result is *incomplete*, unless the driver is a [`sample`](Driver::sample). A sample
+    /// needs a turn for each kind, and a crash at a point where the loss of its data would show.
     pub fn time_limit(self, limit: Duration) -> Self {
         Self { driver: self.driver.time_limit(limit), ..self }
     }
@@ -507,8 +520,9 @@ impl<M, C> CrashTest<M, C> {
     /// failure that gets its faults first.
     ///
     /// # Panics
-    /// Unless the code conforms, as [`Driver::assert_ok`] does. The test is also *vacuous* if it would not notice lost data,
-    /// and *incomplete* if the code makes a call that cannot be simulated.
+    /// Unless the code conforms, as [`Driver::assert_ok`] does. The test is also *vacuous* if it would not notice lost
+    /// data or has tried no crash point, and *incomplete* if the code makes a call that cannot be simulated. It fails
+    /// for each gap that it does not [`accept`](Self::accept).
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
         test::run(Link::of(self.driver), self.recovery, &self.options)

@@ -18,11 +18,7 @@ use std::fmt::Write as _;
 #[track_caller]
 pub fn require_ok(title: &str, judgement: &Judgement, next: &str) {
     require_ok_of(None, title, judgement, next);
-    warn(&verdict::gaps(judgement, &|_| false).into_iter().map(|gap| gap.reason).collect::<Vec<_>>());
-}
-
-/// Prints one line that `cargo test` shows, if a test has passed with any of these weaknesses.
-pub fn warn(weaknesses: &[String]) {
+    let weaknesses: Vec<_> = verdict::gaps(judgement, &|_| false).into_iter().map(|gap| gap.reason).collect();
     if !weaknesses.is_empty() {
         reservation::print(&plain(&weaknesses.join("; ")));
     }

@@ -266,20 +266,18 @@ impl Link {
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         let mut outcome = self.search_for_divergence(watch)?;
         if matches!(outcome.verdict, Verdict::Conforms) {
-            outcome.verdict = self.judge_gaps(&mut outcome.gaps, &mut outcome.coverage);
+            outcome.verdict = self.judge_gaps(&outcome.gaps, &mut outcome.coverage);
         }
         Ok(outcome)
     }
 
     /// Returns the verdict of a search that has found nothing wrong, and adds the accepted gaps to its coverage.
-    fn judge_gaps(&self, gaps: &mut Vec<Gap>, coverage: &mut Coverage) -> Verdict {
+    fn judge_gaps(&self, gaps: &[Gap], coverage: &mut Coverage) -> Verdict {
         if let Some(reason) = self.code.refusals.unnamed() {
             return Verdict::Incomplete(reason);
         }
-        // A test of crash points goes on with its faults, and then warns of the gaps that it does not accept.
+        // A test of crash points first tries its faults, since a violation comes before a gap.
         if self.code.machine.is_some() {
-            coverage.reservations.extend(gaps.iter().map(|gap| gap.reason.clone()));
-            gaps.retain(|gap| self.config.accepted.check(std::slice::from_ref(gap)).is_err());
             return Verdict::Conforms;
         }
 

@@ -27,7 +27,7 @@ pub struct Coverage {
     pub failed_call_states: usize,
     /// Number of pauses of the caller in which the code has changed its files.
     pub pauses: usize,
-    /// Sentences about what was not tested.
+    /// Sentences about the limits of the search, and about the failures and gaps that the test accepts.
     pub reservations: Vec<String>,
 }
 

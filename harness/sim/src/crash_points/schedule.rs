@@ -5,7 +5,7 @@
 
 use super::host::Recording;
 use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
-use super::search::{Pass, Stop};
+use super::search::{Pass, Stop, Target};
 use super::test::Test;
 use proofmark_child::internal::progress;
 use proofmark_engine::internal::link::Path;
@@ -107,6 +107,10 @@ impl Test<'_> {
 
     fn run_in_rounds(&mut self, runs: &[Run]) -> Result<(), Stop> {
         self.search.is_in_rounds = true;
+        if !self.notices_loss && self.groups.is_empty() {
+            self.crash_where_loss_shows(runs)?;
+        }
+
         // A search that starts again also counts what it remembers, so it ends at the same place.
         let mut tried = 0;
         let mut is_finished = vec![false; runs.len()];
@@ -160,7 +164,11 @@ impl Test<'_> {
         let slice = self.timeout.map(|time| (time / SLICES).saturating_mul(growth));
         let end_of_slice = slice.and_then(|slice| Instant::now().checked_add(slice));
         self.search.deadline = self.deadline.into_iter().chain(end_of_slice).min();
+        let passed = self.search.passed_tests();
         let result = self.search.try_targets(run, &targets[..due]);
+        if result.is_ok() || self.search.passed_tests() > passed {
+            self.served_passes.insert(self.search.pass);
+        }
         self.search.deadline = self.deadline;
         match result {
             Ok(()) => Ok(due == targets.len()),
@@ -175,9 +183,26 @@ impl Test<'_> {
         self.passed = Some(recording.trial.clone());
         if is_first_visit && !self.search.is_hurried && run.first_stage == 0 && self.groups.is_empty() {
             self.changed_runs += usize::from(recording.actions_until(usize::MAX).len() < run.path.actions.len());
-            self.notices_loss = self.notices_loss || self.search.notices_loss(&recording)?;
+            if !self.notices_loss && !self.search.is_in_rounds {
+                self.notices_loss = self.search.point_that_shows_loss(&recording)?.is_some();
+            }
         }
         Ok(recording)
+    }
+
+    /// Crashes at a point at which lost data would show, so that code which never syncs fails however few rounds follow.
+    fn crash_where_loss_shows(&mut self, runs: &[Run]) -> Result<(), Stop> {
+        self.search.is_hurried = false;
+        self.search.pass = Pass::Crashes;
+        for run in runs.iter().filter(|run| run.first_stage == 0) {
+            let recording = self.record_run(run, false)?;
+            if let Some(point) = self.search.point_that_shows_loss(&recording)? {
+                self.search.try_targets(&recording, &[Target::Point(point)])?;
+                self.notices_loss = true;
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Returns whether a run must also be tried with tasks that fall behind. A failure leaves the search at its pace.
@@ -194,7 +219,7 @@ impl Test<'_> {
         Ok(self.search.record_path(path)?.log.calls.iter().map(|call| call.stage).collect())
     }
 
-    fn passes(&self) -> Vec<Pass> {
+    pub(super) fn passes(&self) -> Vec<Pass> {
         let faults = &self.search.options.faults;
         let mut passes = vec![
             Pass::CleanRestarts,
@@ -251,7 +276,7 @@ fn first_share(pass: Pass) -> usize {
     }
 }
 
-fn label(pass: Pass) -> &'static str {
+pub(super) fn label(pass: Pass) -> &'static str {
     match pass {
         Pass::CleanRestarts => "clean restarts",
         Pass::Crashes => "crashes",

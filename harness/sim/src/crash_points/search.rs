@@ -415,26 +415,27 @@ impl Search<'_> {
         self.try_point(recording, point, effort, Next::Compare).map(drop)
     }
 
-    /// Returns whether the comparison would fail somewhere in a run, if a crash lost all changes since the creation.
-    pub(super) fn notices_loss(&self, run: &Recording) -> Result<bool, Stop> {
+    /// Returns the first point of a run at which the comparison would fail if a crash lost all changes since `create`.
+    pub(super) fn point_that_shows_loss(&self, run: &Recording) -> Result<Option<usize>, Stop> {
         let idle: Vec<_> =
             (0..run.log.points.len()).filter(|&point| run.log.points[point].place == Place::Idle).collect();
         let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk.fork())) else {
-            return Ok(false);
+            return Ok(None);
         };
 
-        for allowed in idle.into_iter().filter_map(|point| allowed(run, point)) {
+        for point in idle {
+            let Some(allowed) = allowed(run, point) else { continue };
             let incarnation = Incarnation::new(Start::Reopen(Arc::clone(allowed)), 0, self.is_hurried);
             let disk = Some(Arc::clone(&created));
             let boot = self.boot.after_crash(0);
             match self.record(&Trial { incarnation, disk, origin: None, boot, options: RecorderOptions::default() }) {
                 Ok(_) => {}
                 Err(Stop::Failed(failure)) if self.known_error(&failure).is_some() => {}
-                Err(Stop::Failed(_)) => return Ok(true),
+                Err(Stop::Failed(_)) => return Ok(Some(point)),
                 Err(stop) => return Err(stop),
             }
         }
-        Ok(false)
+        Ok(None)
     }
 
     /// Runs a trial, which must pass.
@@ -507,6 +508,11 @@ impl Search<'_> {
             hasher.finish()
         };
         run.log.stages.iter().map(add).collect()
+    }
+
+    /// Returns the number of tests that have passed.
+    pub(super) fn passed_tests(&self) -> usize {
+        lock(&self.tally).keys.len()
     }
 
     pub(super) fn has_passed(&self, key: u64) -> bool {

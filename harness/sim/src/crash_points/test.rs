@@ -1,9 +1,10 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
+use super::gaps::{MOSTLY_KNOWN_FAILURES, NO_SYSTEM_CALL_TRAP, PARTLY_JUDGED, UNREPEATABLE_CHOICES, UNTRIED_FAULTS};
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
 use super::pins::{self, Given};
-use super::schedule::Run;
+use super::schedule::{Run, label};
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, process_ids};
 use crate::campaign::statics;
@@ -11,13 +12,13 @@ use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::Pace;
 use proofmark_engine::internal::environment::{Environment, Pin};
-use proofmark_engine::internal::failure::warn;
 use proofmark_engine::internal::gaps::Gap;
 use proofmark_engine::internal::link::test::{self, GivenPin};
-use proofmark_engine::internal::link::{Link, Path, RecoveringLink, Recovery, Rule, Verdict};
+use proofmark_engine::internal::link::{Link, Outcome, Path, RecoveringLink, Recovery, Rule, Verdict};
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::FaultKind;
+use std::collections::HashSet;
 use std::convert::Infallible;
 use std::mem;
 use std::sync::atomic::Ordering;
@@ -50,13 +51,8 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     }
 
     let timeout = link.options.timeout;
-    if link.options.sample.is_some() {
-        // A sample may walk until its time is over, and each step takes far longer with its faults.
-        link.options.timeout = timeout.map(|timeout| timeout / 10);
-    }
-
+    let outcome = run_without_faults(&mut link);
     let name = &link.name;
-    let outcome = test::run(&link);
     if matches!(&outcome.verdict, Verdict::Diverges(divergence) if divergence.failure.rule == Rule::NoHang) {
         hosts.note_hang();
     }
@@ -105,6 +101,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             start: Instant::now(),
             pace: Pace::default(),
             notices_loss: false,
+            served_passes: HashSet::new(),
             changed_runs: 0,
             passed: None,
         };
@@ -117,6 +114,30 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         }
         Err(text) => panic!("{name} {}", plain_lines(&text)),
     }
+}
+
+/// Performs the driver's runs without faults.
+///
+/// A sample may walk until its time is over, and each step takes far longer with its faults. So it gets only a share of
+/// the time limit, and a larger one if it has left something out for lack of time.
+#[track_caller]
+fn run_without_faults(link: &mut Link) -> Outcome {
+    let (Some(_), Some(timeout)) = (link.options.sample, link.options.timeout) else { return test::run(link) };
+    for shares in [10, 3] {
+        link.options.timeout = Some(timeout / shares);
+        let start = Instant::now();
+        let outcome = test::run(link);
+        let has_omission = match outcome.verdict {
+            Verdict::Conforms => link.accepted().check(&outcome.gaps).is_err(),
+            Verdict::Vacuous(_) => true,
+            _ => false,
+        };
+        if !has_omission || start.elapsed() < timeout / shares {
+            return outcome;
+        }
+    }
+    link.options.timeout = Some(timeout);
+    test::run(link)
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
@@ -146,8 +167,10 @@ pub(super) struct Test<'a> {
     pub(super) keeps_process_id: bool,
     pub(super) start: Instant,
     pub(super) pace: Pace,
-    /// Whether a comparison has rejected a disk without the data.
+    /// Whether a comparison has rejected a disk without the data. In rounds, the code has also survived that point.
     pub(super) notices_loss: bool,
+    /// The passes that have tested something in the rounds.
+    pub(super) served_passes: HashSet<Pass>,
     /// Number of runs of the tour in which the code made other choices when they were repeated.
     pub(super) changed_runs: usize,
     /// The latest run without faults that has passed.
@@ -166,61 +189,87 @@ impl Test<'_> {
 
         let ended = repeated.and_then(|()| self.find_failure());
         let mut coverage = self.coverage();
-        let options = &self.search.link.link().options;
-        let mut gaps = Vec::new();
+        let link = self.search.link.link();
+        let mut gaps = tour_gaps.to_vec();
         match ended {
             Ok(()) => {}
             Err(Stop::Failed(failure)) => return Err(self.report(failure)),
             Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
-            Err(Stop::Timeout) => {
-                let limit = duration(self.timeout.unwrap_or_default().as_secs_f64());
-                let reason = format!("it reached its `time_limit` of {limit}");
-                gaps.push((reason, "Choose smaller constants or fewer `states_per_point`"));
-            }
-        }
-        if lock(&self.search.tally).undecided_passes.iter().any(|pass| !PASSES_WITH_ERRORS.contains(pass)) {
-            gaps.push((UNDECIDED.to_owned(), UNDECIDED_ADVICE));
-        }
-        if self.changed_runs > 0 {
-            let runs = plural(self.changed_runs, "repeated run", "repeated runs");
-            gaps.push((format!("the code made other choices in {runs}"), "Make its choices deterministic"));
+            Err(Stop::Timeout) => gaps.extend(self.judge_timeout(&mut coverage)?),
         }
 
-        let mut weaknesses = Vec::new();
-        for (reason, advice) in gaps {
-            if options.sample.is_none() || !self.notices_loss {
-                return Err(format!("is incomplete: {reason}\n{advice}, or ask for a `sample`.\n{coverage}"));
-            }
-            weaknesses.push(reason);
+        if !self.notices_loss && self.is_partly_judged() {
+            return Err(format!("is incomplete: {UNDECIDED}\n{UNDECIDED_ADVICE}\n{coverage}"));
         }
-        if !crate::kernel::system::sees_raw_calls() {
-            weaknesses
-                .push("this system cannot trap system calls, so those that bypass libc were not simulated".into());
-        }
-        let skipped = lock(&self.search.tally).skipped_states;
-        if skipped > coverage.states {
-            let all = count((skipped + coverage.states) as u64);
-            weaknesses.push(format!("{} of its {all} recoveries ended with a known failure", count(skipped as u64)));
-        }
-        for text in &lock(&self.search.tally).accepted_data {
-            weaknesses.push(format!("it accepted wrong data as the known failure {text:?}"));
-        }
-        weaknesses.extend(self.search.link.link().survived_panic());
-        coverage.reservations.extend_from_slice(&weaknesses);
-
         if !self.notices_loss {
             return Err(format!("is vacuous: {BLIND}\n{coverage}"));
         }
         if coverage.states == 0 {
             return Err(format!("is vacuous: the code never recovered\n{coverage}"));
         }
-        if let Some(reason) = pins::find_stale(self.search.link.link(), &self.search.options.faults) {
+        if let Some(reason) = pins::find_stale(link, &self.search.options.faults) {
             return Err(format!("is vacuous: {reason}"));
         }
 
-        weaknesses.extend(tour_gaps.iter().map(|gap| gap.reason.clone()));
-        warn(&weaknesses);
+        gaps.extend(self.gaps());
+        match link.accepted().check(&gaps) {
+            Ok(lines) => coverage.reservations.extend(lines),
+            Err(refusal) => return Err(format!("is {}: {}\n{coverage}", refusal.verdict.name(), refusal.text)),
+        }
         Ok(coverage)
+    }
+
+    /// Judges a search that the time limit has ended. That is usual for a sample, which must only have tried each pass.
+    fn judge_timeout(&self, coverage: &mut Coverage) -> Result<Option<Gap>, String> {
+        let limit = duration(self.timeout.unwrap_or_default().as_secs_f64());
+        let reason = format!("it reached its `time_limit` of {limit}");
+        if self.search.link.link().options.sample.is_none() {
+            let advice = "Choose smaller constants or fewer `states_per_point`, or ask for a `sample`.";
+            return Err(format!("is incomplete: {reason}\n{advice}\n{coverage}"));
+        }
+        // No name accepts this, since code that never syncs would pass.
+        if !self.notices_loss {
+            return Err(format!("is vacuous: {reason} {NO_TELLING_CRASH}\n{coverage}"));
+        }
+
+        let untried: Vec<_> = self.passes().into_iter().filter(|pass| !self.served_passes.contains(pass)).collect();
+        if untried.is_empty() {
+            coverage.reservations.push(format!("these are the faults that fitted into its `time_limit` of {limit}"));
+            return Ok(None);
+        }
+        let labels: Vec<_> = untried.into_iter().map(label).collect();
+        Ok(Some(UNTRIED_FAULTS.gap(format!("{reason} before it tried {}", labels.join(", ")))))
+    }
+
+    /// Returns the gaps of the faults that were tried.
+    fn gaps(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        if self.is_partly_judged() {
+            gaps.push(PARTLY_JUDGED.gap(UNDECIDED));
+        }
+        if self.changed_runs > 0 {
+            let runs = plural(self.changed_runs, "repeated run", "repeated runs");
+            gaps.push(UNREPEATABLE_CHOICES.gap(format!("the code made other choices in {runs}")));
+        }
+        if !crate::kernel::system::sees_raw_calls() {
+            let reason = "this system cannot trap system calls, so those that bypass libc were not simulated";
+            gaps.push(NO_SYSTEM_CALL_TRAP.gap(reason));
+        }
+
+        let tally = lock(&self.search.tally);
+        let (skipped, recovered) = (tally.skipped_states as u64, tally.coverage.states as u64);
+        if skipped > recovered {
+            let (all, skipped) = (count(skipped + recovered), count(skipped));
+            gaps.push(
+                MOSTLY_KNOWN_FAILURES.gap(format!("{skipped} of its {all} recoveries ended with a known failure")),
+            );
+        }
+        gaps
+    }
+
+    /// Returns whether the model does not say what some crash may leave, although no action has failed.
+    fn is_partly_judged(&self) -> bool {
+        lock(&self.search.tally).undecided_passes.iter().any(|pass| !PASSES_WITH_ERRORS.contains(pass))
     }
 
     /// Tries the faults of `PROOFMARK_PIN`, which is the first path: first for its own cause, and then for any.
@@ -269,7 +318,8 @@ impl Test<'_> {
         let mut reservations = Vec::new();
         for text in &options.known_failures {
             let runs = plural(tally.known_failures.get(text).copied().unwrap_or(0), "run", "runs");
-            reservations.push(format!("{runs} ended with the known failure {text:?}"));
+            let data = if tally.accepted_data.contains(text) { ", which accepts wrong data" } else { "" };
+            reservations.push(format!("{runs} ended with the known failure {text:?}{data}"));
         }
         if tally.coverage.sampled_points > 0 {
             reservations.push(format!(
@@ -309,7 +359,9 @@ impl Test<'_> {
 const PASSES_WITH_ERRORS: [Pass; 2] = [Pass::Overtaking, Pass::FailedCalls];
 const TIME_TO_SHRINK: Duration = Duration::from_secs(15);
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
-const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart";
+const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart.";
+const NO_TELLING_CRASH: &str = "before it tried a crash point at which lost data would show\n\
+    Raise the limit, or optimise the code's build. Check that `agree` compares the stored data.";
 const BLIND: &str = "it would also pass if a crash lost all changes since `create`\n\
     Compare the stored data in `agree`, and let `reopen` read it from files. `durable` and `restart` must select \
     actions of the model.";

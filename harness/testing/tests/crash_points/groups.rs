@@ -3,7 +3,6 @@
 use crate::log::{Action, Bug, Endless, Log, Register};
 use crate::report::{fails, reports};
 use crate::stores::{Byte, Store, load, replace, sync, test_of};
-use crate::warnings::warns;
 use crate::{driver, with_bug, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
@@ -75,17 +74,15 @@ fn a_torn_sector_is_the_label_only_if_the_failure_needs_it() {
 
 #[test]
 fn the_texts_of_a_report_accept_its_failures_and_no_others() {
-    warns("it accepted wrong data as the known failure", || {
-        let report = reports(with_three_bugs(2), &[]);
-        let texts = report.lines().filter_map(|line| line.strip_prefix("To accept it, add `.known_failure(\""));
-        let texts: Vec<_> = texts.map(|text| text.trim_end_matches("\")`.").replace("\\\"", "\"")).collect();
-        let [lost_write, missing_file, failed_open] = &texts[..] else { panic!("{report}") };
+    let report = reports(with_three_bugs(2), &[]);
+    let texts = report.lines().filter_map(|line| line.strip_prefix("To accept it, add `.known_failure(\""));
+    let texts: Vec<_> = texts.map(|text| text.trim_end_matches("\")`.").replace("\\\"", "\"")).collect();
+    let [lost_write, missing_file, failed_open] = &texts[..] else { panic!("{report}") };
 
-        let knowing_two = || with_three_bugs(2).known_failure(lost_write).known_failure(missing_file);
-        fails(knowing_two(), &["after a failed call and a crash", failed_open]);
-        let coverage = knowing_two().known_failure(failed_open).assert_ok().to_string();
-        assert!(coverage.contains(&format!("runs ended with the known failure {lost_write:?}")), "{coverage}");
-    });
+    let knowing_two = || with_three_bugs(2).known_failure(lost_write).known_failure(missing_file);
+    fails(knowing_two(), &["after a failed call and a crash", failed_open]);
+    let coverage = knowing_two().known_failure(failed_open).assert_ok().to_string();
+    assert!(coverage.contains(&format!("the known failure {lost_write:?}, which accepts wrong data")), "{coverage}");
 }
 
 #[test]
@@ -116,9 +113,7 @@ fn a_bug_of_a_clean_restart_hides_no_missing_sync_and_no_ignored_error() {
 
 #[test]
 fn a_known_bug_of_a_clean_restart_is_accepted_under_all_faults() {
-    warns("it accepted wrong data as the known failure", || {
-        assert!(forgets_3(None).known_failure(RESTART).all_faults().assert_ok().failed_calls > 0);
-    });
+    assert!(forgets_3(None).known_failure(RESTART).all_faults().assert_ok().failed_calls > 0);
 }
 
 #[test]
@@ -135,15 +130,13 @@ fn a_bug_of_a_clean_restart_hides_no_action_that_is_not_atomic() {
 
 #[test]
 fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
-    warns("it accepted wrong data as the known failure", || {
-        let driver = drive!(Endless)
-            .create(|_| Ok(Log::open(None)?))
-            .perform(|log, action, _| Ok(log.perform(action)?))
-            .agree(|log, model| model.equals("value", log.value, |value| *value))
-            .walk_steps(0);
-        let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
-        assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).assert_ok().failed_calls > 0);
-    });
+    let driver = drive!(Endless)
+        .create(|_| Ok(Log::open(None)?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0);
+    let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
+    assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).assert_ok().failed_calls > 0);
 }
 
 #[test]

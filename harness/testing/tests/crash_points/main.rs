@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 mod exits;
+mod gaps;
 mod generated;
 mod groups;
 mod log;
@@ -24,10 +25,10 @@ use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::sim::{Durability, FaultKind};
 use report::fails;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Mutex, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
-use warnings::warns;
 
 fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
     without_perform(bug).perform(|log, action, _| Ok(log.perform(action)?))
@@ -89,29 +90,37 @@ fn a_static_lock_that_an_allowed_panic_has_poisoned_is_incomplete() {
 }
 
 #[test]
-fn a_panic_that_the_recovery_catches_is_a_reservation() {
-    warns("passes, but the code survived a panic", || {
-        let catching = driver(None).reopen(|| {
-            drop(std::panic::catch_unwind(|| panic!("bad hint")));
+fn a_panic_that_the_code_catches_fails_unless_it_is_accepted() {
+    let catch = || drop(std::panic::catch_unwind(|| panic!("bad hint")));
+    let in_recovery = |driver: Driver<Register, Log>| {
+        let test = driver.reopen(move || {
+            catch();
             Ok(Log::open(None)?)
         });
-        let coverage = catching.states_per_point(2).assert_ok();
-        assert!(coverage.to_string().contains("survived a panic that no `accept_panic` names: bad hint"), "{coverage}");
+        test.without(BEYOND_CRASHES)
+    };
+    let parts = ["the code panics in `reopen`", "the code has caught this panic: bad hint", "`.accept_panic(TEXT)`"];
+    fails(in_recovery(driver(None)), &parts);
+    assert!(in_recovery(driver(None).accept_panic("bad hint")).assert_ok().states > 0);
+
+    let in_action = without_perform(None).perform(move |log, action, _| {
+        catch();
+        Ok(log.perform(action)?)
     });
+    fails(in_action.reopen(|| Ok(Log::open(None)?)), &["diverges", "the code has caught this panic: bad hint"]);
 }
 
 #[test]
-fn a_sample_that_runs_out_of_time_gets_a_warning() {
-    warns("passes, but it reached its `time_limit`", || {
-        // On a busy machine, a short sample may get so few steps that it is vacuous, or finishes them all.
-        let sample = |milliseconds| {
-            let endless = driver(None).sample(u64::MAX).time_limit(Duration::from_millis(milliseconds));
-            endless.reopen(|| Ok(Log::open(None)?)).assert_ok().to_string()
-        };
-        let is_cut_short =
-            |time| std::panic::catch_unwind(|| sample(time)).is_ok_and(|text| text.contains("`time_limit`"));
-        assert!([500, 4_000, 32_000].into_iter().any(is_cut_short));
-    });
+fn code_that_catches_its_panic_at_an_injected_error_is_still_judged() {
+    let test = |reports_error: bool| {
+        let catching = without_perform(None).perform(move |log, action, _| {
+            let result = std::panic::catch_unwind(AssertUnwindSafe(|| log.perform(action).unwrap()));
+            if result.is_err() && reports_error { Err("the action has panicked".into()) } else { Ok(()) }
+        });
+        catching.reopen(|| Ok(Log::open(None)?)).without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::Kill])
+    };
+    assert!(test(true).assert_ok().failed_calls > 0);
+    fails(test(false), &["after a failed call", "`value` disagrees"]);
 }
 
 #[test]
@@ -426,3 +435,21 @@ fn a_call_that_cannot_be_simulated_is_incomplete() {
     });
     fails(test, &["is incomplete: the code calls `chdir`"]);
 }
+
+/// The faults that a test of something else excludes to save time. It keeps the power losses and their torn writes.
+const BEYOND_TORN_WRITES: [FaultKind; 5] = [
+    FaultKind::FailingDisk,
+    FaultKind::FullDisk,
+    FaultKind::SlowDisk,
+    FaultKind::WallClockJump,
+    FaultKind::PauseClient,
+];
+/// The same, for a test that needs only crashes that lose all unsynced changes or none.
+const BEYOND_CRASHES: [FaultKind; 6] = [
+    FaultKind::TornWrite,
+    FaultKind::FailingDisk,
+    FaultKind::FullDisk,
+    FaultKind::SlowDisk,
+    FaultKind::WallClockJump,
+    FaultKind::PauseClient,
+];

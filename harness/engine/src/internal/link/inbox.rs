@@ -1,11 +1,9 @@
 //! The panics of a run, which its own thread, the code's threads and the supervisor share.
 //!
 //! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel.
-//! On a simulated machine, a panic that the code has evidently *survived* gets only a warning.
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
-use proofmark_check::text::abridge;
 use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -26,8 +24,6 @@ pub(crate) struct Policy {
     printed: Arc<Mutex<BTreeSet<String>>>,
     /// Whether the panics at each place are those of a task. It takes milliseconds to read a backtrace.
     is_of_task: Arc<Mutex<BTreeMap<String, bool>>>,
-    /// The text of the first panic that the code has survived on a simulated machine, and that is not accepted.
-    survived: Arc<Mutex<Option<String>>>,
 }
 
 /// The panics of a run that have not been judged yet.
@@ -74,12 +70,6 @@ impl Policy {
         self.accepted.iter().any(|part| text.contains(part))
     }
 
-    /// Returns a clause about a panic that the code has survived.
-    pub(super) fn weakness(&self) -> Option<String> {
-        let text = self.survived.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        Some(format!("the code survived a panic that no `accept_panic` names: {}", abridge(&text, MAX_CHARACTERS)))
-    }
-
     /// Returns whether a panic that is not accepted has ended a task or a thread, on which the code may depend.
     fn is_fatal(&self, panic: &Panic) -> bool {
         if self.accepts(&panic.text) {
@@ -100,15 +90,6 @@ impl Policy {
             let frames = frames.to_string();
             TASK_FRAMES.iter().any(|name| frames.contains(name))
         })
-    }
-
-    fn note_survived(&self, text: &str) {
-        // A simulated machine must not wait for another one.
-        if !self.accepts(text)
-            && let Ok(mut survived) = self.survived.try_lock()
-        {
-            survived.get_or_insert_with(|| text.to_owned());
-        }
     }
 }
 
@@ -133,15 +114,8 @@ impl Inbox {
         let aborts = self.policy.aborts || !can_unwind(panic);
         let is_late_task = origin == Origin::Task && self.is_winding_down();
         let is_late_thread = origin == Origin::Thread && self.is_closing.load(Relaxed);
-        if (is_late_task || is_late_thread) && !aborts {
-            if is_channel_error(&message) {
-                return;
-            }
-            // A task's closed channel returns `None`, so any message may be that of `recv().await.expect(…)`.
-            let may_be_at_channel = is_late_task || POSSIBLE_CHANNEL_ERRORS.iter().any(|name| message.contains(name));
-            if may_be_at_channel && self.is_simulated() {
-                return self.policy.note_survived(&format!("after the drop, {text}"));
-            }
+        if (is_late_task || is_late_thread) && !aborts && is_channel_error(&message) {
+            return;
         }
 
         // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
@@ -208,13 +182,9 @@ impl Inbox {
             return Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")));
         }
 
-        let mut survived = panics.iter().filter(|panic| !self.policy.accepts(&panic.text));
-        if self.is_simulated() {
-            self.policy.note_survived(&survived.next()?.text);
-            return None;
-        }
         // A worker that the code has replaced may reach its closed channel at any time, also after the run.
-        let Panic { text, backtrace, .. } = survived.find(|panic| panic.origin == Origin::Call)?;
+        let is_caught = |panic: &&Panic| panic.origin == Origin::Call && !self.policy.accepts(&panic.text);
+        let Panic { text, backtrace, .. } = panics.iter().find(is_caught)?;
         Some(Cause::Panic(format!("the code has caught this panic: {text}\n{ADVICE}{backtrace}")))
     }
 
@@ -300,8 +270,5 @@ const TASK_FRAMES: [&str; 5] = [
 ];
 /// The errors of closed channels, as `unwrap` prints them.
 const CHANNEL_ERRORS: [&str; 3] = ["RecvError", "SendError", ": Disconnected"];
-/// Parts of such errors that the code's own may have too, such as `AlreadyClosed` for a file.
-const POSSIBLE_CHANNEL_ERRORS: [&str; 2] = ["Closed", "Disconnected"];
-const MAX_CHARACTERS: usize = 300;
 const ADVICE: &str =
     "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message or file.";

@@ -229,6 +229,7 @@ impl Runner<'_> {
     }
 
     async fn take_steps(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
+        self.run.judge_panics()?;
         self.agree(code).await?;
 
         for action in &self.incarnation.actions {

@@ -2,6 +2,7 @@
 
 use super::Link;
 use super::record::Fatal;
+use crate::internal::gaps::Accepted;
 use proofmark_check::{AnyAction, AnyState};
 use std::sync::Arc;
 
@@ -74,9 +75,9 @@ impl Link {
         self.code.panics.accepts(text)
     }
 
-    /// Returns a clause about a panic that the code has survived in any run so far.
-    pub fn survived_panic(&self) -> Option<String> {
-        self.code.panics.weakness()
+    /// Returns the gaps that the test accepts. On a machine, [`run`](Self::run) leaves their judgement to the caller.
+    pub fn accepted(&self) -> &Accepted {
+        &self.config.accepted
     }
 }
 

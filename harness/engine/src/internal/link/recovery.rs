@@ -22,7 +22,7 @@ pub struct Recovery {
     /// Whether the code gets further requests after it has returned an error of the disk.
     pub continues_after_errors: bool,
     /// Whether its values are then compared, where the model says what they may be.
-    pub compares_after_errors: bool,
+    pub(super) compares_after_errors: bool,
 }
 
 type Reopen = dyn Fn() -> Pending<'static, Box<dyn Any>> + Send + Sync;
@@ -47,7 +47,7 @@ impl Recovery {
             restarts: Vec::new(),
             durable: Vec::new(),
             continues_after_errors: true,
-            compares_after_errors: false,
+            compares_after_errors: true,
         }
     }
 

@@ -483,7 +483,11 @@ impl<'a> Run<'a> {
     }
 
     /// Fails at a panic that has been caught. It comes before any other cause, which is likely to be its result.
-    fn judge_panics(&self) -> Result<(), Cause> {
+    pub(super) fn judge_panics(&self) -> Result<(), Cause> {
+        // An injected error excuses a panic. If the code catches that and goes on, its results must still be judged.
+        if self.context.link.code.machine.as_ref().is_some_and(|machine| machine.has_failed()) {
+            self.inbox.forgive_calls();
+        }
         match self.inbox.take_caught() {
             Some(cause) => Err(cause),
             None => Ok(()),

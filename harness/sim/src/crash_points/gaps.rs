@@ -1,0 +1,15 @@
+//! The kinds of gaps of a test of crash points. Such a test can also have those of its driver.
+
+proofmark_child::gap_kinds! {
+    UNTRIED_FAULTS = "untried-faults", Incomplete,
+        "Raise the `time_limit`, or optimise the code's build. Exclude faults that it need not survive with `without`.";
+    PARTLY_JUDGED = "partly-judged", Incomplete,
+        "Enable a restart in every state, also after a restart, and keep internal steps within the boundary.";
+    UNREPEATABLE_CHOICES = "unrepeatable-choices", Incomplete,
+        "Make the code's choices deterministic. They may depend on a `static` or on an address.";
+    NO_SYSTEM_CALL_TRAP = "no-system-call-trap", Incomplete,
+        "The trap needs x86-64 and Linux 5.11. Elsewhere, make sure that the code makes all its calls through libc, \
+         as rustix does with `RUSTFLAGS='--cfg rustix_use_libc'`.";
+    MOSTLY_KNOWN_FAILURES = "mostly-known-failures", Vacuous,
+        "Mend that failure, or exclude the fault that causes it with `without`.";
+}

@@ -1,0 +1,250 @@
+//! The gaps of a test of crash points, and the time limit of a sample.
+
+use crate::log::{Action, Bug, Log, Register};
+use crate::report::fails;
+use crate::stores::sync;
+use crate::{BEYOND_CRASHES, driver, without_perform};
+use proofmark_testing::crash_points::{CrashTest, Reopen};
+use proofmark_testing::drive;
+use proofmark_testing::ready::{Map, MapModel};
+use proofmark_testing::stateright::Model;
+use std::fs;
+use std::io::{Error, ErrorKind};
+use std::panic::catch_unwind;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+/// Requires that a test fails with this verdict and only this gap, and that the printed call accepts it.
+#[track_caller]
+fn has_gap<M, C>(test: impl Fn() -> CrashTest<M, C>, name: &str, verdict: &str, reason: &str) {
+    fails(test(), &[&format!("is {verdict}: "), reason, &format!("add `.accept([{name:?}])`.")]);
+    let coverage = test().accept([name]).assert_ok();
+    assert!(coverage.reservations.iter().any(|line| line.starts_with("accepted: ") && line.contains(reason)));
+}
+
+#[test]
+fn a_crash_in_a_state_without_a_restart_is_not_judged() {
+    /// A register that can compact, and so restart, only below its largest value.
+    struct Stuck;
+
+    impl Model for Stuck {
+        type State = u8;
+        type Action = Action;
+
+        fn init_states(&self) -> Vec<u8> {
+            vec![0]
+        }
+
+        fn actions(&self, value: &u8, actions: &mut Vec<Action>) {
+            if *value < 3 {
+                Register.actions(value, actions);
+            }
+        }
+
+        fn next_state(&self, value: &u8, action: Action) -> Option<u8> {
+            Register.next_state(value, action)
+        }
+    }
+
+    let test = || {
+        drive!(Stuck)
+            .create(|_| Ok(Log::open(None)?))
+            .perform(|log, action, _| Ok(log.perform(action)?))
+            .agree(|log, model| model.equals("value", log.value, |value| *value))
+            .sample(100)
+            .walk_steps(0)
+            .reopen(|| Ok(Log::open(None)?))
+            .restart(|action| *action == Action::Compact)
+            .without(BEYOND_CRASHES)
+    };
+    has_gap(test, "partly-judged", "incomplete", "at which the model cannot restart");
+}
+
+#[test]
+fn code_must_repeat_its_choices() {
+    // Once the code has been recovered, it takes each value for the largest.
+    let test = || {
+        let was_recovered = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&was_recovered);
+        without_perform(None)
+            .perform(move |log, action, _| match action {
+                Action::Set(_) if was_recovered.load(Relaxed) => Ok(log.perform(&Action::Set(3))?),
+                _ => Ok(log.perform(action)?),
+            })
+            .may_choose(|requested, other| matches!((requested, other), (Action::Set(_), Action::Set(3))))
+            .reopen(move || {
+                flag.store(true, Relaxed);
+                Ok(Log::open(None)?)
+            })
+            .without(BEYOND_CRASHES)
+    };
+    has_gap(test, "unrepeatable-choices", "incomplete", "the code made other choices in ");
+}
+
+#[test]
+fn a_known_failure_must_not_end_most_recoveries() {
+    // Each torn state of the long file is a recovery of its own.
+    let test = || {
+        without_perform(None)
+            .perform(|log, action, _| {
+                fs::write("/index", [1; 2_048])?;
+                sync("/index")?;
+                fs::remove_file("/index")?;
+                sync("/")?;
+                Ok(log.perform(action)?)
+            })
+            .exclude(|action| *action != Action::Set(3))
+            .reopen(|| if fs::exists("/index")? { Err("a stale index".into()) } else { Ok(Log::open(None)?) })
+            .without(crate::BEYOND_TORN_WRITES)
+            .known_failure("a stale index")
+    };
+    has_gap(test, "mostly-known-failures", "vacuous", "recoveries ended with a known failure");
+}
+
+#[test]
+fn a_gap_of_the_driver_fails_after_the_faults_and_either_method_accepts_it() {
+    /// A register that counts one compaction.
+    struct Compacting;
+
+    impl Model for Compacting {
+        type State = (u8, bool);
+        type Action = Action;
+
+        fn init_states(&self) -> Vec<(u8, bool)> {
+            vec![(0, false)]
+        }
+
+        fn actions(&self, (value, _): &(u8, bool), actions: &mut Vec<Action>) {
+            Register.actions(value, actions);
+        }
+
+        fn next_state(&self, &(value, is_compact): &(u8, bool), action: Action) -> Option<(u8, bool)> {
+            Some((Register.next_state(&value, action.clone())?, is_compact || action == Action::Compact))
+        }
+    }
+
+    const GAP: &str = "unseen-internal:Compact";
+    let test = |bug, accepted: Option<&str>| {
+        drive!(Compacting)
+            .create(move |_| Ok(Log::open(bug)?))
+            .perform(|log, action, _| Ok(log.perform(action)?))
+            .agree(|log, model| model.equals("state", (log.value, false), |state| *state))
+            .internal(|action| *action == Action::Compact)
+            .walk_steps(0)
+            .accept(accepted)
+            .reopen(move || Ok(Log::open(bug)?))
+            .without(BEYOND_CRASHES)
+    };
+    has_gap(|| test(None, None), GAP, "vacuous", "no run showed the internal `Compact`");
+    assert!(test(None, Some(GAP)).assert_ok().states > 0);
+    fails(test(Some(Bug::NoSync), None), &["diverges: after a crash"]);
+}
+
+#[test]
+fn a_sample_needs_a_turn_for_each_kind_of_fault() {
+    // The first step after a recovery lasts until the time is over. Simulated threads have no real clock to wait for.
+    let test = |limit: Duration| {
+        let is_over = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&is_over);
+        let has_begun = Arc::new(AtomicBool::new(false));
+        let begin = Arc::clone(&has_begun);
+        let (owner, dropped) = mpsc::channel::<()>();
+        std::thread::spawn(move || {
+            while !has_begun.load(Relaxed) && dropped.try_recv() == Err(mpsc::TryRecvError::Empty) {
+                std::thread::sleep(Duration::from_millis(10));
+            }
+            std::thread::sleep(limit);
+            flag.store(true, Relaxed);
+        });
+        drive!(Register)
+            .create(|_| Ok((Log::open(None)?, false)))
+            .perform(move |(log, is_recovered), action, _| {
+                std::hint::black_box(&owner);
+                if *is_recovered {
+                    begin.store(true, Relaxed);
+                    while !is_over.load(Relaxed) {
+                        std::hint::spin_loop();
+                    }
+                }
+                Ok(log.perform(action)?)
+            })
+            .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
+            .sample(100)
+            .walk_steps(0)
+            .threads(1)
+            .step_timeout(Duration::from_secs(3_600))
+            .reopen(|| Ok((Log::open(None)?, true)))
+            .time_limit(limit)
+    };
+
+    // On a busy machine, a short limit may end before the first crash.
+    let parts = ["is incomplete: it reached its `time_limit`", "failed calls", r#"add `.accept(["untried-faults"])`."#];
+    assert!(LIMITS.into_iter().any(|limit| {
+        let report = fails(test(limit), &[]);
+        parts.iter().all(|part| report.contains(part))
+    }));
+    assert!(
+        LIMITS.into_iter().any(|limit| catch_unwind(|| test(limit).accept(["untried-faults"]).assert_ok()).is_ok())
+    );
+}
+
+#[test]
+fn a_sample_passes_with_the_faults_that_fit_into_its_time() {
+    // On a busy machine, a short limit may leave a gap.
+    let sample = |limit| driver(None).sample(u64::MAX).time_limit(limit).reopen(|| Ok(Log::open(None)?)).assert_ok();
+    let is_cut_short = |limit| catch_unwind(|| sample(limit)).is_ok_and(|it| it.to_string().contains("`time_limit`"));
+    assert!(LIMITS.into_iter().any(is_cut_short));
+}
+
+#[test]
+fn broken_map_under_short_time_limits() {
+    // Short limits stand for slow code or a busy machine. No gap lets the test pass.
+    let gaps = proofmark_testing::crash_points::internal::KINDS.iter().map(|kind| kind.name);
+    for milliseconds in (0..30).map(|step| 1.5_f64.powi(step) as u64) {
+        let report = fails(map(false).time_limit(Duration::from_millis(milliseconds)).accept(gaps.clone()), &[]);
+        if report.contains("diverges: after a crash") {
+            return;
+        }
+        assert!(report.starts_with("Map is vacuous") || report.starts_with("Map is incomplete"), "{report}");
+    }
+    panic!("no limit was long enough to find the bug");
+}
+
+#[test]
+fn correct_map() {
+    // On a busy machine, a short limit may leave a gap.
+    let passes = |limit| match catch_unwind(|| map(true).time_limit(limit).assert_ok()) {
+        Ok(coverage) => coverage.points > 0,
+        Err(panic) => {
+            let report = panic.downcast::<String>().unwrap();
+            assert!(!report.contains("diverges"), "{report}");
+            false
+        }
+    };
+    assert!([2, 8, 45].map(Duration::from_secs).into_iter().any(passes));
+}
+
+/// Returns the test of a map with a file for each key.
+fn map(syncs: bool) -> CrashTest<MapModel, ()> {
+    let hash = |key: &[u8]| key.iter().fold(7_u64, |sum, &byte| sum.wrapping_mul(263) ^ u64::from(byte));
+    let path = move |key: &[u8]| format!("/{:x}", hash(key));
+    let sync_if_correct = move |path| if syncs { sync(path) } else { Ok(()) };
+    let unless_missing = |error: Error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) };
+    let open = || Ok(sync("/")?);
+    Map::new(open)
+        .put(move |(), key, value| {
+            fs::write("/new", value)?;
+            sync_if_correct("/new")?;
+            fs::rename("/new", path(key))?;
+            Ok(sync_if_correct("/")?)
+        })
+        .remove(move |(), key| {
+            fs::remove_file(path(key)).or_else(unless_missing)?;
+            Ok(sync_if_correct("/")?)
+        })
+        .get(move |(), key| Ok(fs::read(path(key)).map(Some).or_else(|error| unless_missing(error).map(|()| None))?))
+        .reopen(open)
+}
+
+const LIMITS: [Duration; 3] = [Duration::from_millis(500), Duration::from_secs(4), Duration::from_secs(32)];
