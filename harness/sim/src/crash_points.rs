@@ -52,12 +52,15 @@
 //! The code first performs the driver's runs without faults. The test then repeats them with each of these:
 //!
 //! - a power loss before each change or sync of a file or a directory, which loses or tears unsynced changes;
-//! - a kill of the process, which keeps those changes but does not sync them;
+//! - a kill of the process, which keeps those changes but does not sync them, and a retry of the interrupted action;
 //! - a second crash, in the recovery or in the steps that follow it;
-//! - a thread of the code that is overtaken by the others at a change or a sync;
-//! - a file operation that fails with `EIO`, or a write that meets a full disk. Return such errors with `?`.
+//! - a thread of the code that is overtaken by the others at a change or a sync, which may be slow;
+//! - one or two file operations that fail with `EIO`, or a write that meets a full disk. Return such errors with `?`;
+//! - a failed sync that discards its data, as on Linux;
+//! - a wall clock that is set back during a crash;
+//! - a pause of the caller for up to ten minutes, so that the code's timers fire.
 //!
-//! [`CrashTest`] has methods that state what the code promises, and that add or exclude faults.
+//! [`CrashTest`] has methods that state what the code promises, and that exclude faults.
 //!
 //! # Limits
 //! - Each step costs hundreds of recoveries. Keep the model to a few hundred transitions, or take a
@@ -340,19 +343,8 @@ impl<M, C> CrashTest<M, C> {
         self
     }
 
-    /// Adds rarer faults, except those that [`without`](Self::without) excludes. Later versions may add more.
-    ///
-    /// - A failed sync discards its data, as on Linux.
-    /// - A crash loses a new directory that was synced, if its parent was not.
-    /// - `stat` or the listing of a directory fails.
-    /// - A second call fails while the code handles an error.
-    /// - A call fails in the recovery from an interrupted action.
-    /// - A change or a sync is slow, so that the sleeps and timeouts of other threads end first.
-    /// - The wall clock is set back during a crash.
-    /// - The caller repeats a change that a kill has interrupted.
-    /// - The caller pauses for up to ten minutes, so that the code's timers fire.
-    ///
-    /// The code's values are then also compared after it has returned an error.
+    /// Injects each kind of fault that [`without`](Self::without) does not name. That is the default, except that a
+    /// test without `FailingDisk` then keeps `DiscardingSync`.
     ///
     /// ```
     /// # if !cfg!(all(target_os = "linux", target_env = "gnu")) { return; }
@@ -366,6 +358,8 @@ impl<M, C> CrashTest<M, C> {
     /// #     fn actions(&self, _: &u8, values: &mut Vec<u8>) { values.extend([1, 2]) }
     /// #     fn next_state(&self, _: &u8, value: u8) -> Option<u8> { Some(value) }
     /// # }
+    /// use proofmark_testing::sim::FaultKind;
+    ///
     /// // In the model `Register`, each action writes a value. The code retries a failed sync.
     /// let test = || {
     ///     drive!(Register)
@@ -379,6 +373,7 @@ impl<M, C> CrashTest<M, C> {
     /// #       .walk_steps(0)
     ///         .reopen(|| Ok(()))
     ///         .skip_creation()
+    ///         .without([FaultKind::FailingDisk])
     /// #       .max_failures(1)
     /// };
     /// test().assert_ok();
@@ -391,7 +386,7 @@ impl<M, C> CrashTest<M, C> {
     /// # assert!(report.contains("Register diverges: after a failed call"), "{report}");
     /// ```
     pub fn all_faults(mut self) -> Self {
-        self.options.faults.has_rare = true;
+        self.options.faults.asks_for_all = true;
         self
     }
 
@@ -401,7 +396,7 @@ impl<M, C> CrashTest<M, C> {
     /// | --- | --- |
     /// | `Kill` | Each crash is a power loss, so no recovery meets unsynced data. |
     /// | `TornWrite` | A crash loses all unsynced changes or none. |
-    /// | `FailingDisk` | No call fails with `EIO`, except for a sync that discards its data. |
+    /// | `FailingDisk` | No call fails with `EIO`. With [`all_faults`](Self::all_faults), a discarding sync still does. |
     /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |
     /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
     /// | `SlowDisk` | No time passes during a change or a sync. |

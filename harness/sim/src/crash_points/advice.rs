@@ -8,6 +8,7 @@ use super::search::Search;
 use super::shrink::Shrunk;
 use crate::kernel::fs::call::CallKind;
 use proofmark_engine::internal::link::{Rule, Stage};
+use proofmark_scenario::FaultKind;
 
 /// Returns sentences about a failure.
 pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) -> Vec<String> {
@@ -103,6 +104,11 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
 
     if first.is_some_and(loses_first_directory) {
         lines.push("If the test makes that directory for the code, let it sync the parent, or add `skip_creation()`.");
+    }
+    if failure.recordings().filter_map(|it| it.trial.options.fault).any(|it| it.kind == FaultKind::DiscardingSync) {
+        lines.push(
+            "If the code may rely on a failed sync to keep its data, add `without([FaultKind::DiscardingSync])`.",
+        );
     }
     if failure.has_slow_call() {
         lines.push("If the code or the test may rely on a fast disk, add `without([FaultKind::SlowDisk])`.");

@@ -33,7 +33,7 @@ impl Search<'_> {
             if let Some(retry) = with_retry(&failed, logged.stage) {
                 self.try_fault(retry, fault, hash((key, "retry")))?;
             }
-            if self.options.faults.has_rare && self.options.faults.includes(FaultKind::FailingDisk) {
+            if self.options.faults.includes(FaultKind::FailingDisk) {
                 for second in handling_calls(&failed, call, logged.stage) {
                     let both = Fault { second_call: Some(second), ..fault };
                     self.try_fault(failed.trial.clone(), both, hash((key, second)))?;

@@ -8,8 +8,8 @@ use proofmark_scenario::FaultKind;
 /// The user's choice of faults.
 #[derive(Clone, Default)]
 pub(super) struct Faults {
-    /// Whether it has those of `all_faults`.
-    pub(super) has_rare: bool,
+    /// Whether the test has called `all_faults`, so that each exclusion concerns only its own kind.
+    pub(super) asks_for_all: bool,
     pub(super) excluded: Vec<FaultKind>,
 }
 
@@ -28,11 +28,11 @@ pub(super) struct Fault {
 impl Faults {
     /// Returns whether one of the [`KINDS`] is injected.
     pub(super) fn includes(&self, kind: FaultKind) -> bool {
-        let is_rare = matches!(
-            kind,
-            FaultKind::DiscardingSync | FaultKind::SlowDisk | FaultKind::WallClockJump | FaultKind::PauseClient
-        );
-        !self.excluded.contains(&kind) && (self.has_rare || !is_rare)
+        // A sync that discards its data fails with `EIO`, which code without a failing disk need not expect.
+        if kind == FaultKind::DiscardingSync && !self.asks_for_all && !self.includes(FaultKind::FailingDisk) {
+            return false;
+        }
+        !self.excluded.contains(&kind)
     }
 
     pub(super) fn fails_calls(&self) -> bool {
@@ -44,9 +44,6 @@ impl Faults {
     /// Returns the faults of the call with this index.
     pub(super) fn of_call(&self, index: usize, call: &Call) -> Vec<Fault> {
         let mut faults = Vec::new();
-        if is_lookup(call) && !self.has_rare {
-            return faults;
-        }
         for kind in KINDS.into_iter().filter(|&kind| self.includes(kind) && applies(kind, call)) {
             let fault = Fault { call: index, kind, is_cached: false, second_call: None };
             faults.push(fault);
@@ -56,10 +53,6 @@ impl Faults {
         }
         faults
     }
-}
-
-pub(super) fn is_lookup(call: &Call) -> bool {
-    matches!(call.kind, CallKind::Status | CallKind::List)
 }
 
 pub(super) fn applies(kind: FaultKind, call: &Call) -> bool {

@@ -32,8 +32,6 @@ use std::{mem, thread};
 pub(super) struct Hosts {
     options: world::Options,
     seed: u64,
-    /// Whether the sync of a directory also covers its own name.
-    syncs_origins: bool,
     /// The first thing that the code has done and that cannot be simulated.
     pub(super) escape: OnceLock<String>,
     pub(super) polling: Arc<Polling>,
@@ -89,7 +87,6 @@ impl Hosts {
         Self {
             options: world::Options { sync_ms: 0..1, max_memory: Some(options.max_run_memory), ..simulation.options() },
             seed,
-            syncs_origins: !options.faults.has_rare,
             escape: OnceLock::new(),
             polling: Arc::default(),
         }
@@ -178,7 +175,8 @@ impl Hosts {
             if let Some(disk) = disk {
                 host.disk = disk.fork();
             }
-            host.disk.syncs_origins = self.syncs_origins;
+            // The name of a new directory needs a sync of its parent.
+            host.disk.syncs_origins = false;
             host.clock.set_back_ms = boot.set_back_ms;
             host.process_id = boot.process_id;
             if let Some(id) = boot.process_id {

@@ -25,8 +25,7 @@ impl Search<'_> {
 
         let disk = &run.log.points[point].disk;
         let has_returned = run.log.points[point].stage > stage;
-        let faults = &self.options.faults;
-        if !faults.has_rare || !faults.includes(FaultKind::Kill) || has_returned || disk.is_synced() {
+        if !self.options.faults.includes(FaultKind::Kill) || has_returned || disk.is_synced() {
             return Ok(());
         }
         let space = Arc::new(disk.crash_states());

@@ -186,7 +186,7 @@ impl Search<'_> {
             Pass::Crashes | Pass::LaterSteps | Pass::SecondCrashes => {
                 place != Place::BeforeReturn || self.samples_each_point
             }
-            Pass::FailedCalls => place == Place::Idle || place == Place::BeforeSync && self.options.faults.has_rare,
+            Pass::FailedCalls => matches!(place, Place::Idle | Place::BeforeSync),
             Pass::StepsAfterRestarts | Pass::Overtaking | Pass::ClockJumps => place == Place::Idle,
             Pass::CleanRestarts | Pass::Pauses => false,
         }

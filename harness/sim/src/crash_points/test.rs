@@ -333,10 +333,6 @@ impl Test<'_> {
                 "after some failed calls, the model's state was in doubt and later steps were not judged".to_owned(),
             );
         }
-        if tally.coverage.failed_calls > 0 && !options.faults.has_rare {
-            reservations
-                .push("no failed sync discarded its data; `all_faults()` adds that and other faults".to_owned());
-        }
         if tally.panics > 0 {
             reservations
                 .push(format!("the code panicked after {}", plural(tally.panics, "failed call", "failed calls")));

@@ -1,10 +1,11 @@
 //! Code that aborts, exits or allocates without limit.
 
-use crate::driver;
 use crate::log::{Action, Log, Register};
 use crate::report::fails;
+use crate::{OF_TIME, driver};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
+use proofmark_testing::sim::FaultKind;
 use std::hint::black_box;
 use std::process::{abort, exit};
 use std::{fs, io, thread};
@@ -67,7 +68,8 @@ fn performing(
         .walk_steps(0)
         .threads(2)
         .reopen(|| Ok(Log::open(None)?))
-        .states_per_point(4)
+        .without([FaultKind::TornWrite, FaultKind::DiscardingSync])
+        .without(OF_TIME)
 }
 
 fn on_torn_record(react: fn()) -> CrashTest<Register, Log> {

@@ -3,6 +3,7 @@
 use super::log::{Action, Bug, Endless, Log, Register};
 use super::reference::ReferenceStateMachine;
 use super::report::fails;
+use crate::{BEYOND_CRASHES, BEYOND_TORN_WRITES};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::generated::Generate;
 use proofmark_testing::sim::FaultKind;
@@ -44,7 +45,7 @@ fn a_state_machine_gets_crash_points_and_pins() {
             .perform(|log, action, _| Ok(log.perform(action)?))
             .agree(|log, model| model.equals("value", log.value, |value| **value));
         let driver = if let Some(file) = pin { driver.pin_file(file) } else { driver };
-        driver.walk_steps(3).reopen(move || Ok(Log::open(bug)?))
+        driver.walk_steps(3).reopen(move || Ok(Log::open(bug)?)).without(BEYOND_TORN_WRITES)
     };
     let report = fails(test(Some(Bug::NoSync), None), &["Reference diverges", "Set("]);
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: "));
@@ -117,6 +118,7 @@ fn recovered_code_gets_generated_actions_too() {
         .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
         .reopen(|| Ok((Log::open(None)?, true)))
+        .without(BEYOND_CRASHES)
         .assert_ok();
     assert!(has_happened.load(Relaxed));
 }

@@ -3,7 +3,7 @@
 use crate::log::{Action, Bug, Endless, Log, Register};
 use crate::report::{fails, reports};
 use crate::stores::{Byte, Store, load, replace, sync, test_of};
-use crate::{driver, with_bug, without_perform};
+use crate::{BEYOND_TORN_WRITES, OF_TIME, driver, with_bug, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Driver, Result};
@@ -91,7 +91,7 @@ fn a_part_of_the_printed_cause_accepts_a_panic() {
         assert!(fs::read("/log").unwrap_or_default().len().is_multiple_of(2), "half a record");
         Ok(Log::open(None)?)
     });
-    let test = test.without([FaultKind::FailingDisk, FaultKind::FullDisk]).known_failure("record (groups.rs:#)");
+    let test = test.without(BEYOND_TORN_WRITES).known_failure("record (groups.rs:#)");
     let coverage = test.states_per_point(8).assert_ok().to_string();
     assert!(coverage.contains("ended with the known failure") && !coverage.contains(" 0 runs ended"), "{coverage}");
 }
@@ -112,8 +112,8 @@ fn a_bug_of_a_clean_restart_hides_no_missing_sync_and_no_ignored_error() {
 }
 
 #[test]
-fn a_known_bug_of_a_clean_restart_is_accepted_under_all_faults() {
-    assert!(forgets_3(None).known_failure(RESTART).all_faults().assert_ok().failed_calls > 0);
+fn a_known_bug_of_a_clean_restart_is_accepted_under_each_fault() {
+    assert!(forgets_3(None).known_failure(RESTART).assert_ok().failed_calls > 0);
 }
 
 #[test]
@@ -136,7 +136,10 @@ fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
         .agree(|log, model| model.equals("value", log.value, |value| *value))
         .walk_steps(0);
     let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
-    assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).assert_ok().failed_calls > 0);
+    assert!(
+        test.without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::DiscardingSync]).assert_ok().failed_calls
+            > 0
+    );
 }
 
 #[test]
@@ -196,7 +199,7 @@ fn a_missing_sync_is_labelled_so_whichever_pass_meets_it_first() {
     // With these seeds, a pass with more faults is the first to meet it.
     for seed in [0, 5] {
         let driver = without_sync_of_3(None).seed(seed).time_limit(Duration::from_secs(3_600));
-        let test = driver.reopen(|| Ok(Log::open(None)?)).all_faults().without([FaultKind::TornWrite]);
+        let test = driver.reopen(|| Ok(Log::open(None)?)).without([FaultKind::TornWrite]);
         fails(test, &["diverges: after a crash, ", "shows it is a power loss on ext4.", "finished write to log"]);
     }
 }
@@ -265,7 +268,8 @@ fn with_three_bugs(threads: usize) -> CrashTest<Register, Log> {
         .threads(threads)
         .reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?))
         .stop_after_errors()
-        .without([FaultKind::TornWrite, FaultKind::FullDisk])
+        .without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::DiscardingSync])
+        .without(OF_TIME)
 }
 
 /// Returns the test of a log that recovers 0 in place of 3.

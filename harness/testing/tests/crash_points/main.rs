@@ -2,6 +2,7 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
+mod defaults;
 mod exits;
 mod gaps;
 mod generated;
@@ -42,12 +43,12 @@ fn without_perform(bug: Option<Bug>) -> Driver<Register, Log> {
 }
 
 fn with_bug(bug: Bug) -> CrashTest<Register, Log> {
-    driver(Some(bug)).reopen(move || Ok(Log::open(Some(bug))?))
+    driver(Some(bug)).reopen(move || Ok(Log::open(Some(bug))?)).without(OF_TIME)
 }
 
 #[test]
 fn a_correct_log_passes_with_the_same_first_crashes_on_any_number_of_threads() {
-    let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).all_faults().assert_ok();
+    let run = |threads| driver(None).threads(threads).reopen(|| Ok(Log::open(None)?)).assert_ok();
     let coverage = run(1);
     assert!(coverage.tour.is_complete);
     assert_eq!(coverage.sampled_points, 0);
@@ -125,7 +126,8 @@ fn code_that_catches_its_panic_at_an_injected_error_is_still_judged() {
 
 #[test]
 fn a_sample_of_states_is_reported() {
-    let coverage = driver(None).reopen(|| Ok(Log::open(None)?)).states_per_point(2).assert_ok();
+    let coverage =
+        driver(None).reopen(|| Ok(Log::open(None)?)).without(BEYOND_TORN_WRITES).states_per_point(2).assert_ok();
     assert!(coverage.sampled_points > 0);
     assert!(coverage.to_string().contains("had more than 2 states, so single losses and samples were tried"));
 }
@@ -142,13 +144,15 @@ fn a_missing_sync_is_named_with_its_place() {
 #[test]
 fn the_classic_rename_also_fails_on_ext4_where_a_sync_of_a_new_file_keeps_its_name() {
     fails(with_bug(Bug::RenameBeforeSync).durability(Durability::Ext4), &["before call 8"]);
-    assert!(with_bug(Bug::NoSyncOfCreation).durability(Durability::Ext4).assert_ok().states > 0);
+    assert!(
+        with_bug(Bug::NoSyncOfCreation).durability(Durability::Ext4).without(BEYOND_TORN_WRITES).assert_ok().states > 0
+    );
 }
 
 #[test]
 fn no_sync_is_advised_for_a_torn_write() {
     fails(with_bug(Bug::NoChecksum), &["The power fails before `fdatasync /log`", "A crash can tear call"]);
-    assert!(with_bug(Bug::NoChecksum).without([FaultKind::TornWrite]).assert_ok().states > 0);
+    assert!(with_bug(Bug::NoChecksum).without(BEYOND_CRASHES).assert_ok().states > 0);
 }
 
 #[test]
@@ -184,28 +188,34 @@ fn each_call_fails_once() {
 
 #[test]
 fn a_call_can_fail_in_the_repair_of_a_torn_record() {
-    let test = with_bug(Bug::RepairErrorIgnored).all_faults().without([FaultKind::FullDisk, FaultKind::DiscardingSync]);
+    let test = with_bug(Bug::RepairErrorIgnored).without([FaultKind::FullDisk, FaultKind::DiscardingSync]);
     let report = fails(test, &["after a failed call and 2 crashes", "`reopen`", "resize /log", "fails with EIO"]);
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
-    assert!(fs::read_to_string(pin).unwrap().contains("It needs `all_faults()`."));
+    assert!(fs::read_to_string(pin).unwrap().contains("It needs the fault `FailingDisk`."));
 }
 
 #[test]
-fn a_failed_sync_discards_data_only_on_request() {
-    assert!(with_bug(Bug::SyncRetried).assert_ok().failed_calls > 0);
-    fails(with_bug(Bug::SyncRetried).all_faults(), &["fails with EIO, and discards the data"]);
+fn a_failed_sync_discards_data_unless_that_or_the_failing_disk_is_excluded() {
+    let test = || with_bug(Bug::SyncRetried).without([FaultKind::TornWrite, FaultKind::FullDisk]);
+    let parts = ["fails with EIO, and discards the data", "`without([FaultKind::DiscardingSync])`"];
+    fails(test(), &parts);
+    assert!(test().without([FaultKind::DiscardingSync]).assert_ok().failed_calls > 0);
+    assert_eq!(test().without([FaultKind::FailingDisk]).assert_ok().failed_calls, 0);
+    fails(test().without([FaultKind::FailingDisk]).all_faults(), &parts);
 }
 
 #[test]
 fn what_succeeds_after_an_error_must_be_durable_unless_callers_stop() {
     fails(with_bug(Bug::WorksAfterError), &[", which fails", "Set(", "`stop_after_errors()`"]);
-    assert!(with_bug(Bug::WorksAfterError).stop_after_errors().assert_ok().failed_calls > 0);
+    assert!(
+        with_bug(Bug::WorksAfterError).stop_after_errors().without([FaultKind::TornWrite]).assert_ok().failed_calls > 0
+    );
 }
 
 #[test]
 fn any_state_since_the_last_durable_action_is_allowed() {
     let compacts = |action: &Action| *action == Action::Compact;
-    assert!(with_bug(Bug::NoSync).durable(compacts).assert_ok().states > 0);
+    assert!(with_bug(Bug::NoSync).durable(compacts).without(BEYOND_TORN_WRITES).assert_ok().states > 0);
     fails(with_bug(Bug::NoSync).durable(|action| *action == Action::Set(3)), &["before Set(3) returns"]);
 }
 
@@ -225,6 +235,7 @@ fn code_may_choose_refuse_and_take_internal_steps() {
             .try_forbidden(|_| [Action::Set(2)])
             .refuses_with("the value must rise")
             .reopen(move || Ok(Log::open(bug)?))
+            .without([FaultKind::TornWrite])
     };
     assert!(test(None).assert_ok().tour.refused > 0);
     fails(test(Some(Bug::NoSync)), &["after a crash", "before Set("]);
@@ -235,7 +246,8 @@ fn code_may_choose_refuse_and_take_internal_steps() {
 fn the_creation_crashes_unless_it_is_skipped() {
     let needs_file = || driver(None).reopen(|| Ok(fs::metadata("/log").and_then(|_| Log::open(None))?));
     fails(needs_file(), &["the code returns an error in `reopen`", "NotFound", "`skip_creation()`"]);
-    assert!(needs_file().skip_creation().assert_ok().to_string().contains("`create` had no faults"));
+    let skipping = needs_file().skip_creation().without(BEYOND_CRASHES);
+    assert!(skipping.assert_ok().to_string().contains("`create` had no faults"));
 }
 
 #[test]
@@ -249,16 +261,22 @@ fn a_failure_that_needs_no_crash_says_so() {
 fn a_known_failure_is_counted_and_hides_no_other() {
     let needs_file = |bug| {
         let test = driver(bug).reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?));
-        test.known_failure("NotFound")
+        test.without(BEYOND_TORN_WRITES).known_failure("NotFound")
     };
     assert!(needs_file(None).assert_ok().to_string().contains("runs ended with the known failure \"NotFound\""));
     fails(needs_file(Some(Bug::RepairInPlace)), &["after 2 crashes"]);
-    fails(driver(None).reopen(|| Err("broken".into())).known_failure("broken"), &["is vacuous"]);
+    fails(
+        driver(None).reopen(|| Err("broken".into())).without(BEYOND_CRASHES).known_failure("broken"),
+        &["is vacuous"],
+    );
 }
 
 #[test]
 fn a_test_that_would_not_notice_a_loss_is_vacuous() {
-    fails(with_bug(Bug::NoSync).durable(|_| false), &["is vacuous: it would also pass if a crash lost all"]);
+    fails(
+        with_bug(Bug::NoSync).durable(|_| false).without(BEYOND_CRASHES),
+        &["is vacuous: it would also pass if a crash lost all"],
+    );
 }
 
 #[test]
@@ -272,22 +290,22 @@ fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     let pinned = |bug| driver(bug).seed(7).pin_file(file).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(fails(pinned(Some(Bug::NoSyncOfRename)), &[]), report);
-    assert!(pinned(None).assert_ok().states > 0);
+    assert!(pinned(None).without(BEYOND_TORN_WRITES).assert_ok().states > 0);
 }
 
 #[test]
 fn a_pin_is_vacuous_without_its_fault_or_its_action() {
-    let report = fails(with_bug(Bug::SyncRetried).all_faults(), &["saved as: "]);
+    let report = fails(with_bug(Bug::SyncRetried), &["saved as: "]);
     let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     // This failure has the same actions, but needs no optional fault.
     assert!(!fails(with_bug(Bug::NoSync), &["saved as: "]).contains(file));
 
     let pinned = |file| driver(Some(Bug::SyncRetried)).pin_file(file).reopen(|| Ok(Log::open(Some(Bug::SyncRetried))?));
-    fails(pinned(file), &["is vacuous: the pin", "It needs the fault `DiscardingSync`"]);
+    fails(pinned(file).without(BEYOND_CRASHES), &["is vacuous: the pin", "It needs the fault `DiscardingSync`"]);
 
     let renamed = tempfile::NamedTempFile::new().unwrap();
     fs::write(&renamed, fs::read_to_string(file).unwrap().replace("Set", "Assign")).unwrap();
-    fails(pinned(renamed.path().to_str().unwrap()).all_faults(), &["is vacuous: the pin", "Assign("]);
+    fails(pinned(renamed.path().to_str().unwrap()), &["is vacuous: the pin", "Assign("]);
 }
 
 #[test]
@@ -424,7 +442,7 @@ fn the_monotonic_clock_advances_across_a_sync() {
         assert!(Instant::now() > start);
         Ok(log)
     });
-    assert!(test.without([FaultKind::TornWrite, FaultKind::FailingDisk]).assert_ok().states > 0);
+    assert!(test.without(BEYOND_CRASHES).assert_ok().states > 0);
 }
 
 #[test]
@@ -436,6 +454,8 @@ fn a_call_that_cannot_be_simulated_is_incomplete() {
     fails(test, &["is incomplete: the code calls `chdir`"]);
 }
 
+/// The faults that matter only to code with timers or clocks.
+const OF_TIME: [FaultKind; 3] = [FaultKind::SlowDisk, FaultKind::WallClockJump, FaultKind::PauseClient];
 /// The faults that a test of something else excludes to save time. It keeps the power losses and their torn writes.
 const BEYOND_TORN_WRITES: [FaultKind; 5] = [
     FaultKind::FailingDisk,

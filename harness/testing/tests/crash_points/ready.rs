@@ -14,8 +14,14 @@ use std::time::Duration;
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// The stores do not handle errors, and a crash that loses all changes or none shows their bugs.
-const OTHER_FAULTS: [FaultKind; 4] =
-    [FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::TornWrite, FaultKind::Kill];
+const OTHER_FAULTS: [FaultKind; 6] = [
+    FaultKind::FailingDisk,
+    FaultKind::FullDisk,
+    FaultKind::TornWrite,
+    FaultKind::Kill,
+    FaultKind::WallClockJump,
+    FaultKind::PauseClient,
+];
 
 /// Leaves out the long walk, and lets no test depend on the speed of the machine.
 fn short<M, C>(driver: Driver<M, C>) -> Driver<M, C> {

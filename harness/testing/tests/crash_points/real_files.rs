@@ -4,7 +4,7 @@ use crate::log::{Log, Register};
 use crate::report::fails;
 use crate::warnings::warns;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
-use proofmark_testing::sim::{FaultKind, Reply, Simulation, Verdict, workload};
+use proofmark_testing::sim::{Reply, Simulation, Verdict, workload};
 use std::env;
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -320,7 +320,7 @@ fn doing(job: impl FnOnce() + Send + 'static) -> CrashTest<Register, Log> {
         }
         Ok(Log::open(None)?)
     });
-    test.without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
+    test.without(crate::BEYOND_CRASHES)
 }
 
 /// Returns a simulation of a server that calls a function at each start.

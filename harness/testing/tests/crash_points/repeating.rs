@@ -7,7 +7,6 @@ use proofmark_engine::internal::output::{END, START};
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
-use proofmark_testing::sim::FaultKind;
 use proofmark_testing::stateright::{Model, Property};
 use serde_json::Value;
 use std::fs::{self, File};
@@ -87,7 +86,7 @@ fn note(syncs: Syncs) -> proofmark_testing::crash_points::CrashTest<Note, String
         .agree(|note, model| model.equals("text", note.clone(), String::clone))
         .walk_steps(0)
         .reopen(|| Ok(load()?))
-        .without([FaultKind::FailingDisk, FaultKind::FullDisk])
+        .without(crate::BEYOND_TORN_WRITES)
         .states_per_point(4)
 }
 

@@ -1,8 +1,8 @@
 //! The spread of faults over long runs and over a limited time.
 
-use crate::driver;
 use crate::log::{Action, Bug, Endless, Log};
 use crate::report::{fails, reports};
+use crate::{BEYOND_CRASHES, OF_TIME, driver};
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -14,9 +14,8 @@ use std::time::Duration;
 
 #[test]
 fn a_step_that_only_a_long_run_has_gets_faults() {
-    let test = |driver: Driver<Endless, (Log, usize)>| {
-        driver.reopen(|| Ok((Log::open(None)?, 0))).without([FaultKind::TornWrite, FaultKind::FailingDisk])
-    };
+    let test =
+        |driver: Driver<Endless, (Log, usize)>| driver.reopen(|| Ok((Log::open(None)?, 0))).without(BEYOND_CRASHES);
     let parts = ["after a crash, `value` disagrees", "truncate /log", "a kill"];
     let report = fails(test(emptied_in_step_50()), &parts);
     fails(test(emptied_in_step_50().sample(8)), &parts);
@@ -52,7 +51,10 @@ fn a_failure_of_the_long_walk_hides_no_missing_sync() {
 
 #[test]
 fn a_test_that_ends_before_its_timeout_has_tried_all_points() {
-    let run = |driver: Driver<_, _>| driver.reopen(|| Ok(Log::open(None)?)).states_per_point(2).assert_ok();
+    let run = |driver: Driver<_, _>| {
+        let test = driver.reopen(|| Ok(Log::open(None)?)).without([FaultKind::FailingDisk]).without(OF_TIME);
+        test.states_per_point(2).assert_ok()
+    };
     let in_order = run(driver(None));
     let in_rounds = run(driver(None).time_limit(Duration::from_secs(3_600)));
     assert_eq!(

@@ -47,6 +47,7 @@ fn test(synced_flushes: usize) -> CrashTest<Queue, Store> {
         .reopen(open)
         .durable(|action| *action == Action::Flush)
         .restart(|action| *action == Action::Restart)
+        .without(crate::BEYOND_TORN_WRITES)
 }
 
 #[derive(Default)]

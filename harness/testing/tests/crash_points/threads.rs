@@ -2,6 +2,7 @@
 
 use crate::report::fails;
 use crate::stores::{Byte, Store, load, replace, sync, test_of};
+use crate::{BEYOND_CRASHES, OF_TIME};
 use proofmark_testing::sim::FaultKind;
 use std::fs::{self, File};
 use std::io::{Error, Result};
@@ -62,7 +63,7 @@ fn the_caller_overtakes_a_thread_that_replies_early() {
         file.set_len(length).and_then(|()| file.sync_all()).unwrap();
     };
     fails(test_of(Byte(1), move || open(reply_first, block)), &["a thread is about to change /length"]);
-    assert_eq!(test_of(Byte(2), || open(reply_last, block)).assert_ok().overtaken_calls, 0);
+    assert_eq!(test_of(Byte(2), || open(reply_last, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls, 0);
 }
 
 #[test]
@@ -71,7 +72,7 @@ fn harmless_work_may_be_overtaken() {
         reply_last(file, length, reply);
         _ = fs::write("/statistics", "1");
     };
-    assert!(test_of(Byte(1), move || open(write, block)).assert_ok().overtaken_calls > 0);
+    assert!(test_of(Byte(1), move || open(write, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls > 0);
 }
 
 #[test]
@@ -95,7 +96,7 @@ fn a_worker_may_panic_at_the_channel_that_the_drop_closes() {
                 replace("/value", value)
             }))
         };
-        test_of(Byte(1), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
+        test_of(Byte(1), open).without(BEYOND_CRASHES)
     };
     assert!(test(|queue| queue.recv().unwrap()).assert_ok().states > 0);
     fails(test(|queue| assert!(queue.recv().is_ok(), "no request")), &["the code panics in `drop`", "no request"]);
@@ -149,19 +150,21 @@ fn sleeps_and_timeouts_end_during_a_slow_call() {
         test_of(Byte(1), move || open(write, wait)).without(others).skip_creation().stop_after_errors()
     };
     let parts = ["after a slow call and a crash", "SlowDisk"];
-    fails(test(reply_before_sync, |replies| poll(replies, || thread::sleep(PATIENCE))).all_faults(), &parts);
+    fails(test(reply_before_sync, |replies| poll(replies, || thread::sleep(PATIENCE))), &parts);
 
     let ignores_timeout = || test(reply_last, |replies| replies.recv_timeout(PATIENCE).unwrap_or(Ok(())));
-    assert_eq!(ignores_timeout().assert_ok().overtaken_calls, 0);
-    fails(ignores_timeout().all_faults(), &parts);
+    assert_eq!(ignores_timeout().without([FaultKind::SlowDisk]).assert_ok().overtaken_calls, 0);
+    fails(ignores_timeout(), &parts);
 
     let reports_timeout = test(reply_last, |replies| replies.recv_timeout(PATIENCE).map_err(Error::other)?);
-    assert!(reports_timeout.all_faults().assert_ok().overtaken_calls > 0);
+    assert!(reports_timeout.assert_ok().overtaken_calls > 0);
 }
 
 /// Requires that a caller which waits in this way lets the writer run, and overtakes it. Returns the coverage.
 fn check_polling(wait: fn(&Receiver<Reply>) -> Reply) -> String {
-    let test = |write| test_of(Byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).skip_creation();
+    let test = |write| {
+        test_of(Byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).without(OF_TIME).skip_creation()
+    };
     fails(test(reply_before_sync as fn(&File, u64, &Sender<Reply>)), &["a thread begins to sync /length"]);
     test(reply_last).assert_ok().to_string()
 }

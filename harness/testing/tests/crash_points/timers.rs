@@ -68,20 +68,19 @@ fn with_task(rewrite: Rewrite) -> CrashTest<Byte, ()> {
 }
 
 #[test]
-fn the_timer_of_a_thread_fires_only_on_request() {
-    assert_eq!(with_thread(in_place).assert_ok().pauses, 0);
-    let report = fails(with_thread(in_place).all_faults(), &REPORT);
+fn the_timer_of_a_thread_fires_in_a_pause() {
+    let report = fails(with_thread(in_place), &REPORT);
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
     assert!(fs::read_to_string(pin).unwrap().contains("It needs the fault `PauseClient`."));
 
-    assert_eq!(with_thread(in_place).all_faults().without([FaultKind::PauseClient]).assert_ok().pauses, 0);
-    assert!(with_thread(atomically).all_faults().assert_ok().pauses > 0);
+    assert_eq!(with_thread(in_place).without([FaultKind::PauseClient]).assert_ok().pauses, 0);
+    assert!(with_thread(atomically).assert_ok().pauses > 0);
 }
 
 #[test]
 fn the_timer_of_a_task_fires_too() {
-    fails(with_task(in_place).all_faults(), &REPORT);
-    assert!(with_task(atomically).all_faults().assert_ok().pauses > 0);
+    fails(with_task(in_place), &REPORT);
+    assert!(with_task(atomically).assert_ok().pauses > 0);
 }
 
 const PERIOD: Duration = Duration::from_secs(5);
