@@ -36,6 +36,8 @@ const A: Print = Print { low: 1, high: 1 };
 const B: Print = Print { low: 2, high: 1 };
 /// A fingerprint that differs from [`A`] only in its upper half.
 const C: Print = Print { low: 1, high: 2 };
+/// In a scenario of three threads, two may spin until the third has written its word.
+const SPINNING: [&str; 1] = ["lowered-preemptions"];
 
 #[test]
 fn fingerprints_of_64_bits() {
@@ -51,6 +53,7 @@ fn fingerprints_of_128_bits() {
     Threads::loom(Table::wide)
         .operation("a", |table, _| table.insert(A))
         .operation("c", |table, _| table.insert(C))
+        .accept(SPINNING)
         .max_calls(crate::max_calls())
         .assert_ok();
 }
@@ -60,6 +63,7 @@ fn fingerprints_with_ids() {
     Threads::loom(Table::default)
         .operation("a", |table, call| table.insert_with_id(A, call))
         .operation("b", |table, call| table.insert_with_id(B, call))
+        .accept(SPINNING)
         .max_calls(crate::max_calls())
         .assert_ok();
 }

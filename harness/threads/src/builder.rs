@@ -5,6 +5,7 @@ use crate::pin::Pin;
 use crate::test::{Body, Explicit, Handle, Operation, Options, Role, Test, Transitions};
 use crate::{Call, Coverage, Sequential, search};
 use proofmark_child::internal::Reminder;
+use proofmark_child::internal::gaps::Accepted;
 use std::any::Any;
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -123,7 +124,11 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     }
 
     /// Removes the operation `drop` from the current role. Its handles are then dropped only after the scenario.
+    #[track_caller]
     pub fn without_drop(mut self) -> Self {
+        if !self.test.has_roles() {
+            misuse("`without_drop` must come after a `role`");
+        }
         let roles = self.test.roles.len();
         self.test.operations.retain(|operation| !(operation.is_drop() && operation.role + 1 == roles));
         self
@@ -294,10 +299,10 @@ impl<T: 'static, H: 'static> Threads<T, H> {
     #[track_caller]
     pub fn may_fail(mut self, result: impl Debug) -> Self {
         let operation = self.test.last_operation();
-        operation.failures.push(text(&result));
         if operation.is_drop() {
-            self.test.ignored.push("`may_fail` directly after `role` applies only to `drop`".to_owned());
+            misuse("`may_fail` must follow an operation, not `role`");
         }
+        operation.failures.push(text(&result));
         self
     }
 
@@ -509,13 +514,32 @@ impl<T, H> Threads<T, H> {
         self
     }
 
+    /// Accepts these gaps. A test with a gap fails, and prints the call that accepts it.
+    ///
+    /// ```
+    /// # use proofmark_threads::Threads;
+    /// use loom::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+    ///
+    /// // No scenario has enough calls to make `is_full` true.
+    /// Threads::loom(|| AtomicUsize::new(0))
+    ///     .operation("add", |count, _| count.fetch_add(1, SeqCst))
+    ///     .operation("is_full", |count, _| count.load(SeqCst) >= 100)
+    ///     .accept(["failing-operation:is_full"])
+    /// #   .max_calls(2)
+    ///     .assert_ok();
+    /// ```
+    pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
+        self.test.accepted.extend(gaps);
+        self
+    }
+
     /// Checks the scenarios, from small to large. They run in child processes, each of which repeats the test up to this
     /// call. So it must be called on the test's own thread. With `PROOFMARK_PIN`, it checks only that saved failure.
     ///
     /// # Panics
-    /// Unless all scenarios pass. The message starts with the test's name and one of these: `is not linearizable`,
-    /// `has a data race`, `loses a wakeup`, `deadlocks`, `leaks`, `panics`, `aborts`, `is incomplete`, `is vacuous`,
-    /// `cannot run`.
+    /// Unless all scenarios pass, and each gap is [accepted](Self::accept). The message starts with the test's name and
+    /// one of these: `is not linearizable`, `has a data race`, `loses a wakeup`, `deadlocks`, `leaks`, `panics`,
+    /// `aborts`, `is incomplete`, `is vacuous`, `cannot run`.
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
         self.reminder.dismiss();
@@ -534,7 +558,7 @@ impl Test {
             operations: Vec::new(),
             specifications: Vec::new(),
             options,
-            ignored: Vec::new(),
+            accepted: Accepted::default(),
         }
     }
 

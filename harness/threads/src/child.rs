@@ -1,5 +1,6 @@
 //! The child process: checks the scenarios of its job, up to the first failure after which it cannot go on.
 
+use crate::coverage::is_success;
 use crate::execution::{Outcome, Pass, Program, Record};
 use crate::explorer::Trace;
 use crate::isolate::{self, Exploration};
@@ -129,17 +130,30 @@ fn with_causes(mut failure: Failure, program: &Program, history: &[Record], trac
 fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     report.interleavings += exploration.executions;
     report.histories += exploration.histories.len() as u64;
-    report.interrupted.extend(exploration.interrupted.iter().map(|&call| program.steps[call].operation));
-    report.value_users.extend(exploration.value_users.iter().map(|&call| program.steps[call].operation));
-    report.value_sharers.extend(exploration.value_sharers.iter().map(|&call| program.steps[call].operation));
+    for (operations, calls) in [
+        (&mut report.interrupted, &exploration.interrupted),
+        (&mut report.interruptible, &exploration.interruptible),
+        (&mut report.clock_readers, &exploration.clock_readers),
+        (&mut report.value_users, &exploration.value_users),
+        (&mut report.value_sharers, &exploration.value_sharers),
+    ] {
+        operations.extend(calls.iter().map(|&call| program.steps[call].operation));
+    }
     let has_lower_bound = report.extent.has_lower_bound || exploration.extent.has_lower_bound;
     report.extent = Extent { has_lower_bound, ..exploration.extent };
     report.has_yielded |= exploration.has_yielded;
     for record in exploration.histories.keys().flatten() {
-        if let Outcome::Returned(response) = &record.outcome
-            && program.thread_of(record.call).is_some()
+        let Outcome::Returned(response) = &record.outcome else { continue };
+        let operation = program.steps[record.call].operation;
+        let is_in_thread = program.thread_of(record.call).is_some();
+        if is_in_thread {
+            report.results.entry(operation).or_default().insert(response.clone());
+        }
+        // Chance decides the order of real threads, but must not decide a gap.
+        if (is_in_thread || !program.test.explorer.takes_turns())
+            && is_success(program.operation(record.call), response)
         {
-            report.results.entry(program.steps[record.call].operation).or_default().insert(response.clone());
+            report.successes.insert(operation);
         }
     }
 }

@@ -1,8 +1,12 @@
-//! The result of a test that passes.
+//! The result of a search that has found no bug, and its gaps.
 
+use crate::gaps::{
+    FAILING_OPERATION, LOWERED_PREEMPTIONS, STOPPED_CLOCK, UNCHECKED_WRITE, UNINTERRUPTED_OPERATION, UNSHARED_VALUE,
+};
 use crate::protocol::{Clock, Report, Search, Skip, Summary};
-use crate::test::{Options, Test};
+use crate::test::{Operation, Options, Test};
 use proofmark_check::text::{abridge, all_of, plural};
+use proofmark_child::internal::gaps::Gap;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::{self, Write as _};
 
@@ -17,6 +21,8 @@ pub struct Coverage {
     pub histories: u64,
     /// Number of scenarios that were left out because a thread may rightly block for ever.
     pub skipped: u64,
+    /// A line for each gap that the test has [accepted](crate::Threads::accept).
+    pub reservations: Vec<String>,
     text: String,
 }
 
@@ -27,13 +33,11 @@ impl fmt::Display for Coverage {
 }
 
 impl Summary {
-    /// Sums up reports. Only a finished search of generated scenarios should exercise every operation, so there are no
-    /// reservations without `has_searched`.
-    pub(crate) fn of(test: &Test, reports: &[Report], has_searched: bool) -> Self {
+    /// Sums up reports.
+    pub(crate) fn of(test: &Test, reports: &[Report]) -> Self {
         let count = |is_counted: fn(&Report) -> bool| reports.iter().filter(|report| is_counted(report)).count();
         let scenarios = count(|report| report.skipped.is_none());
         let skipped = count(|report| report.skipped == Some(Skip::Blocks));
-        let lowered = count(|report| report.extent.has_lower_bound);
         let yielding = count(|report| report.has_yielded);
         let interleavings: u64 = reports.iter().map(|report| report.interleavings).sum();
         let histories: u64 = reports.iter().map(|report| report.histories).sum();
@@ -75,17 +79,16 @@ impl Summary {
                 in_words(yielding)
             );
         }
-        if lowered > 0 {
-            let _ = write!(line, "\n  only 1 preemption in {} of three threads that spin", in_words(lowered));
-        }
         if skipped > 0 {
             let _ =
                 write!(line, "\n  left out: {} in which a thread may legitimately block for ever", in_words(skipped));
         }
-
-        let reservations = if has_searched { reservations(test, reports) } else { Vec::new() };
-        for reservation in &reservations {
-            let _ = write!(line, "\n  {reservation}");
+        if !test.explorer.takes_turns() {
+            let listed = (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation));
+            let missed = quoted_names(test, listed.filter(|&operation| !is_interrupted(reports, operation)));
+            if !missed.is_empty() {
+                let _ = write!(line, "\n  no thread happened to run in the middle of {}", all_of(&missed));
+            }
         }
         Self {
             scenarios: scenarios as u64,
@@ -93,13 +96,13 @@ impl Summary {
             histories,
             skipped: skipped as u64,
             text: line,
-            reservations,
+            reservations: Vec::new(),
         }
     }
 
     pub(crate) fn into_coverage(self) -> Coverage {
-        let Self { scenarios, interleavings, histories, skipped, text, .. } = self;
-        Coverage { scenarios, interleavings, histories, skipped, text }
+        let Self { scenarios, interleavings, histories, skipped, text, reservations } = self;
+        Coverage { scenarios, interleavings, histories, skipped, reservations, text }
     }
 }
 
@@ -129,8 +132,8 @@ fn searches(reports: &[Report]) -> String {
             Search::Random => write!(text, "\n  random search in {scenarios}: only a sample of the interleavings"),
         };
     }
-    if reports.iter().map(|report| report.extent.clock).max() == Some(Clock::Still) {
-        text += "\n  no time passed, but the code or a library reads the clock: if time matters, add an operation that sleeps";
+    if has_stopped_clock(reports) {
+        text += "\n  no time passed, but the code or a library reads the clock";
     }
     let stale = reports.iter().filter(|report| report.extent.has_stale_schedule).count();
     if stale > 0 {
@@ -157,6 +160,19 @@ pub(crate) fn has_returned(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.results.contains_key(&operation))
 }
 
+/// Returns whether a response is none of those that usually mean that a call has done nothing.
+pub(crate) fn is_success(operation: &Operation, response: &String) -> bool {
+    !REFUSALS.contains(&variant(response)) && !operation.failures.contains(response)
+}
+
+fn has_stopped_clock(reports: &[Report]) -> bool {
+    reports.iter().map(|report| report.extent.clock).max() == Some(Clock::Still)
+}
+
+fn quoted_names(test: &Test, operations: impl IntoIterator<Item = usize>) -> Vec<String> {
+    operations.into_iter().map(|operation| format!("`{}`", test.name_of(operation))).collect()
+}
+
 fn is_listed(test: &Test, reports: &[Report], operation: usize) -> bool {
     !test.operations[operation].is_drop() && has_returned(reports, operation)
 }
@@ -165,35 +181,59 @@ fn results(reports: &[Report], operation: usize) -> BTreeSet<&String> {
     reports.iter().filter_map(|report| report.results.get(&operation)).flatten().collect()
 }
 
-/// Names the operations that were never interrupted, never succeeded, or never shared their `Value`.
-fn reservations(test: &Test, reports: &[Report]) -> Vec<String> {
-    let mut reservations = Vec::new();
-    let mut uninterrupted = Vec::new();
+/// Returns the rules that the explorer could not apply in full. `unpaused` has the places of the writes that did not
+/// pause.
+pub(crate) fn gaps_of_explorer(test: &Test, reports: &[Report], unpaused: &[String]) -> Vec<Gap> {
+    let mut gaps = Vec::new();
+    let lowered = reports.iter().filter(|report| report.extent.has_lower_bound).count();
+    if lowered > 0 {
+        let scenarios = plural(lowered, "scenario", "scenarios");
+        let preemptions = test.options.preemptions;
+        let reason = format!("loom finished only 1 of {preemptions} `preemptions` in {scenarios} whose threads spin");
+        gaps.push(LOWERED_PREEMPTIONS.gap(reason));
+    }
+    if !unpaused.is_empty() {
+        gaps.push(UNCHECKED_WRITE.gap(format!("a write to a value ({}) is not checked for races", all_of(unpaused))));
+    }
+    gaps
+}
+
+/// Returns what the scenarios have left untested about the operations. Only a finished search of generated scenarios
+/// should exercise them all.
+pub(crate) fn gaps_of_operations(test: &Test, reports: &[Report]) -> Vec<Gap> {
+    let mut gaps = Vec::new();
     for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
-        let name = format!("`{}`", test.name_of(operation));
-        let results = results(reports, operation);
-        let failures = &test.operations[operation].failures;
-        if results.iter().all(|result| REFUSALS.contains(&variant(result)) || failures.contains(result)) {
-            reservations.push(format!("{name} returned only {}", list(&results)));
+        let name = test.name_of(operation);
+        let is_in =
+            |set: fn(&Report) -> &BTreeSet<usize>| reports.iter().any(|report| set(report).contains(&operation));
+        if !is_in(|report| &report.successes) {
+            let results = list(&results(reports, operation));
+            gaps.push(FAILING_OPERATION.gap_of(&name, format!("`{name}` returned only {results}")));
         }
-        if is_interrupted(reports, operation) {
+
+        // Whether real threads overlap is a matter of chance, so their summary only states it.
+        if is_interrupted(reports, operation) || !test.explorer.takes_turns() {
             continue;
         }
-
-        // A condition needs earlier calls, such as one that locks, so a scenario may be too small for two such threads.
-        let is_shared = reports.iter().any(|report| report.value_sharers.contains(&operation));
-        if !uses_value(reports, operation) {
-            uninterrupted.push(name);
-        } else if test.operations[operation].condition.is_some() && !is_shared {
-            reservations.push(format!("`max_calls` is too low for a second thread to use the `Value` of {name}"));
+        if uses_value(reports, operation) {
+            // A condition needs earlier calls, such as one that locks, so a scenario may be too small for two threads.
+            if test.operations[operation].condition.is_some() && !is_in(|report| &report.value_sharers) {
+                gaps.push(UNSHARED_VALUE.gap_of(&name, format!("no second thread used the `Value` of `{name}`")));
+            }
+        } else if !is_in(|report| &report.interruptible) {
+            // An explorer rightly does not switch at an access that conflicts with no other, but it must see that.
+            let reason = format!("no thread could run in the middle of `{name}` {}", test.explorer.place());
+            gaps.push(UNINTERRUPTED_OPERATION.gap_of(&name, reason));
         }
     }
 
-    if !uninterrupted.is_empty() {
-        let place = test.explorer.place();
-        reservations.push(format!("no thread ran in the middle of {} {place}", all_of(&uninterrupted)));
+    // Locks read the clock under contention, to end a spin or to be fair. So only a read on one thread counts.
+    let readers: BTreeSet<_> = reports.iter().flat_map(|report| &report.clock_readers).copied().collect();
+    if has_stopped_clock(reports) && !readers.is_empty() {
+        let readers = all_of(&quoted_names(test, readers));
+        gaps.push(STOPPED_CLOCK.gap(format!("no time passed on the clock that is read by {readers}")));
     }
-    reservations
+    gaps
 }
 
 /// Lists some results. One of each variant comes first, so that many errors do not hide a success.

@@ -63,6 +63,10 @@ pub(crate) struct Log {
     records: Vec<Mutex<Option<Record>>>,
     /// The calls in the middle of whose code another thread has run.
     pub interrupted: Mutex<Vec<usize>>,
+    /// The calls in whose code the explorer could switch threads.
+    pub interruptible: Mutex<Vec<usize>>,
+    /// The calls before or after the threads that have read the explorer's clock.
+    pub clock_readers: Mutex<Vec<usize>>,
     /// The calls that have used a `Value` that lives both before and after them.
     pub value_users: Mutex<Vec<usize>>,
     /// Whether threads pause in the middle of each write to a `Value`.
@@ -82,6 +86,8 @@ impl Log {
             clock: AtomicUsize::new(0),
             records,
             interrupted: Mutex::default(),
+            interruptible: Mutex::default(),
+            clock_readers: Mutex::default(),
             value_users: Mutex::default(),
             pauses_writes,
         }
@@ -222,8 +228,13 @@ impl Execution {
     }
 
     fn call_alone(&self, calls: impl Iterator<Item = usize>) {
+        let explorer = self.program.test.explorer;
         for call in calls {
+            let earlier_reads = explorer.clock_reads();
             self.call(call, None);
+            if explorer.clock_reads() != earlier_reads {
+                lock(&self.log.clock_readers).push(call);
+            }
         }
     }
 
@@ -281,21 +292,28 @@ impl Execution {
         self.log.respond(index, response.map_or(unfinished, Outcome::Returned));
     }
 
-    /// Runs the object's code, and notes whether another thread ran meanwhile. A switch in our own waker does not count,
-    /// but the scheduler never switches there.
+    /// Runs the object's code, and notes whether another thread ran or could have run meanwhile. A switch in our own
+    /// waker does not count, but the scheduler never switches there.
     fn watch<R>(&self, call: usize, code: impl FnOnce() -> R) -> R {
+        let explorer = self.program.test.explorer;
         let code = || visible(code);
         let start = self.log.now();
+        let earlier_accesses = explorer.accesses();
         // Real threads would mix their accesses, and contend for the lock of the values.
-        let is_watched = self.program.test.explorer.takes_turns() && self.program.thread_of(call).is_some();
+        let is_watched = explorer.takes_turns() && self.program.thread_of(call).is_some();
         let (result, uses_value) = if is_watched { value::watch(code) } else { (code(), false) };
         // After a switch, another thread may be the one that has used the value.
         let has_switched = self.log.now() != start;
         if uses_value && !has_switched {
             lock(&self.log.value_users).push(call);
         }
-        if has_switched && (self.program.test.explorer.is_scheduler() || !self.executor.has_woken()) {
-            lock(&self.log.interrupted).push(call);
+        if explorer.is_scheduler() || !self.executor.has_woken() {
+            if has_switched {
+                lock(&self.log.interrupted).push(call);
+            }
+            if is_watched && explorer.accesses() != earlier_accesses {
+                lock(&self.log.interruptible).push(call);
+            }
         }
         result
     }

@@ -102,6 +102,16 @@ pub(crate) trait Explorer: Sync {
     /// Lets other threads run while this one spins.
     fn yield_now(&self);
 
+    /// Returns a count that grows at each access before which it can switch threads, if it can tell.
+    fn accesses(&self) -> u64 {
+        0
+    }
+
+    /// Returns how often this execution has read the clock, if the explorer controls that.
+    fn clock_reads(&self) -> u32 {
+        0
+    }
+
     /// Returns whether a yield in this execution has ruled out interleavings.
     fn has_yielded(&self) -> bool {
         false

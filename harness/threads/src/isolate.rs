@@ -4,6 +4,7 @@
 
 use crate::execution::{Log, Pass, Program, Record};
 use crate::explorer::{self, Explorer, Plan};
+use crate::gaps::UNCHECKED_WRITE;
 use crate::protocol::{Extent, Failure, Kind, Report};
 use crate::schedule::Schedule;
 use crate::test::{Options, Test};
@@ -30,6 +31,10 @@ pub(crate) struct Exploration {
     pub histories: HashMap<Vec<Record>, u64>,
     /// The calls in the middle of which another thread has run.
     pub interrupted: BTreeSet<usize>,
+    /// The calls in which the explorer could switch threads.
+    pub interruptible: BTreeSet<usize>,
+    /// The calls before or after the threads that have read the explorer's clock.
+    pub clock_readers: BTreeSet<usize>,
     /// The calls that have used a `Value` that lives both before and after them.
     pub value_users: BTreeSet<usize>,
     /// The calls that have used such a value in the same execution as another thread.
@@ -170,6 +175,9 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
 fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(), Failure>>) -> Result<(), Failure> {
     let timeout = test.options.run_timeout;
     let interval = MAX_CHECK_INTERVAL.min(timeout / MIN_CHECKS_PER_TIMEOUT);
+    // A busy machine can delay a pause too. Where that would fail the test, a pause gets as much time as a hang.
+    let may_block = test.accepted.includes(&UNCHECKED_WRITE.gap(""));
+    let max_pause = if may_block { timeout.min(MAX_PAUSE) } else { timeout };
     let mut executions = 0;
     let mut idle_time = Duration::ZERO;
     loop {
@@ -193,7 +201,7 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
 
         let previous = mem::replace(&mut executions, lock(shared).executions);
         idle_time = if previous == executions { idle_time + interval } else { Duration::ZERO };
-        if idle_time >= timeout.min(MAX_PAUSE)
+        if idle_time >= max_pause
             && let Some(failure) = diagnosis::of_pause(test.explorer)
         {
             return Err(failure);
@@ -243,9 +251,11 @@ fn finish_execution(program: &Program, shared: &Mutex<Exploration>) {
     let mut exploration = lock(shared);
     let number = exploration.executions;
     exploration.histories.entry(log.history()).or_insert(number);
+    exploration.clock_readers.extend(&*lock(&log.clock_readers));
     // A switch in our own pause does not show that the explorer sees the object.
     if !(log.pauses_writes && program.test.explorer.shares_thread()) {
         exploration.interrupted.extend(&*lock(&log.interrupted));
+        exploration.interruptible.extend(&*lock(&log.interruptible));
         let users = lock(&log.value_users);
         exploration.value_users.extend(&*users);
         if users.windows(2).any(|pair| program.thread_of(pair[0]) != program.thread_of(pair[1])) {
@@ -261,6 +271,6 @@ static END: Mutex<Option<Sender<Result<(), Failure>>>> = Mutex::new(None);
 const MIN_CHECKS_PER_TIMEOUT: u32 = 10;
 /// A thread can fill some hundred megabytes in this time.
 const MAX_CHECK_INTERVAL: Duration = Duration::from_millis(50);
-/// Time after which a pause in a write is taken to block all threads. A mistake here adds a reservation, not a failure.
+/// Time after which a pause in a write is taken to block all threads, if the test accepts that.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 const MAX_MEMORY: u64 = 4 << 30;

@@ -47,6 +47,8 @@
 //! - Choose sizes that two or three calls reach, or fill the object in its constructor.
 //! - Use [`role`](Threads::role) if threads have different handles, such as the ends of a channel. An operation that
 //!   waits is [`blocking`](Threads::blocking) or a [`future`](Threads::future).
+//! - A test fails if its scenarios leave a *gap*, such as an operation that never succeeds. Close the gap, or
+//!   [`accept`](Threads::accept) it.
 //! - Scenarios run in child processes, which repeat the test up to `assert_ok`. Keep the code before it quick and
 //!   repeatable.
 //!
@@ -67,6 +69,7 @@ mod execution;
 mod executor;
 mod explorer;
 mod findings;
+mod gaps;
 mod generate;
 mod isolate;
 mod judge;
@@ -90,6 +93,12 @@ pub use builder::Threads;
 pub use coverage::Coverage;
 pub use proofmark_linearizability::Sequential;
 pub use value::{Call, Value};
+
+/// The items that only proofmark's own crates use.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::gaps::KINDS;
+}
 
 // Explorers do not see the mutexes of the standard library. They run all their threads on one real thread, so a mutex that
 // threads share must not be held where they can switch.

@@ -97,7 +97,7 @@ pub(crate) struct Summary {
     pub histories: u64,
     pub skipped: u64,
     pub text: String,
-    /// The reasons why the pass is weaker than it looks.
+    /// A line for each gap that the test has accepted.
     pub reservations: Vec<String>,
 }
 
@@ -108,6 +108,12 @@ pub(crate) struct Report {
     pub histories: u64,
     /// The operations in the middle of which another thread has run.
     pub interrupted: BTreeSet<usize>,
+    /// The operations in which the explorer could switch threads, even if it had no reason to.
+    pub interruptible: BTreeSet<usize>,
+    /// The operations that have read the scheduler's clock before or after the threads.
+    pub clock_readers: BTreeSet<usize>,
+    /// The operations that have succeeded in a thread. On real threads, a call before or after them counts too.
+    pub successes: BTreeSet<usize>,
     /// The operations that have used a `Value` that lives both before and after the call.
     pub value_users: BTreeSet<usize>,
     /// The operations that have used such a value in the same interleaving as another thread.

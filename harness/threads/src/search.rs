@@ -1,6 +1,8 @@
 //! The test's own process: hands scenarios to child processes, and gives the verdict.
 
-use crate::coverage::{has_interleaved, has_returned, is_interrupted, uses_value};
+use crate::coverage::{
+    gaps_of_explorer, gaps_of_operations, has_interleaved, has_returned, is_interrupted, uses_value,
+};
 use crate::findings::Findings;
 use crate::pin::{self, Pinned};
 use crate::protocol::{Failure, Job, Kind, Purpose, Report, Summary};
@@ -10,9 +12,9 @@ use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, launch, lock, self_test};
 use proofmark_check::text::plural;
+use proofmark_child::internal::gaps::{Gap, Refusal, Verdict};
 use proofmark_child::internal::output;
 use proofmark_child::internal::progress::{self, Pace};
-use proofmark_child::internal::reservation;
 use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::page::with_pin_advice;
 use std::cell::RefCell;
@@ -84,11 +86,7 @@ fn search(
         pace: Pace::default(),
         first_bug: OnceLock::new(),
     };
-    let summary = search.run()?;
-    if !summary.reservations.is_empty() {
-        reservation::print(&summary.reservations.join(", and "));
-    }
-    Ok(summary)
+    search.run()
 }
 
 /// Prints the output of a failure, and returns the message with which the test fails.
@@ -140,13 +138,6 @@ impl Search<'_> {
             result = self.check_all();
         }
 
-        for remark in self.remarks() {
-            let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
-            *text = format!("{text}\nnote: {remark}");
-            if let Ok(summary) = &mut result {
-                summary.reservations.push(remark);
-            }
-        }
         if self_test.lacks_log {
             let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
             *text = format!("{text}\n{}", self_test::NO_LOG);
@@ -159,17 +150,6 @@ impl Search<'_> {
                 "\n  no `compare_exchange_weak` failed spuriously, since that needs unoptimised code for x86-64";
         }
         result
-    }
-
-    /// Returns the statements that had no effect, and the writes that were not checked.
-    fn remarks(&self) -> Vec<String> {
-        let mut remarks = self.test.ignored.clone();
-        for place in &self.unpaused {
-            remarks.push(format!(
-                "a write to a value ({place}) is not checked for races, since it seems to hold a lock or `RefCell` of std"
-            ));
-        }
-        remarks
     }
 
     /// Runs the explorer's self-test, unless it has passed in this process before, and sets `weak_exchanges`.
@@ -237,7 +217,7 @@ impl Search<'_> {
         let reports = self.check_generated(progress)?;
 
         let has_searched = reports.len() > pins;
-        let summary = Summary::of(test, &reports, has_searched);
+        let summary = Summary::of(test, &reports);
         let vacuous = |why: &str| Err(Failure::new(Kind::Vacuous, format!("{why}\n{}", summary.text)));
         if !stale_pins.is_empty() {
             return vacuous(&stale_pins.join("\n"));
@@ -252,6 +232,24 @@ impl Search<'_> {
         if has_searched && let Some(why) = untested_operations(test, &reports) {
             return vacuous(&why);
         }
+
+        let mut gaps = gaps_of_explorer(test, &reports, &self.unpaused);
+        if has_searched {
+            gaps.extend(gaps_of_operations(test, &reports));
+        }
+        self.require_acceptance(&gaps, summary)
+    }
+
+    /// Fails unless the test accepts all these gaps, and adds them to the summary.
+    fn require_acceptance(&self, gaps: &[Gap], mut summary: Summary) -> Result<Summary, Failure> {
+        summary.reservations = self.test.accepted.check(gaps).map_err(|Refusal { verdict, text }| {
+            let kind = match verdict {
+                Verdict::Incomplete => Kind::Incomplete,
+                Verdict::Vacuous => Kind::Vacuous,
+            };
+            Failure::new(kind, format!("{text}\nIt had {}", summary.text))
+        })?;
+        summary.text.extend(summary.reservations.iter().flat_map(|line| ["\n  ", line]));
         Ok(summary)
     }
 
@@ -273,7 +271,8 @@ impl Search<'_> {
             // Real threads may just have missed the interleaving.
             pin.did_not_recur();
         } else if pin.passes_in(Some(self.name)) {
-            return Ok(Some(Summary::of(self.test, &progress.reports, false)));
+            let gaps = gaps_of_explorer(self.test, &progress.reports, &self.unpaused);
+            return self.require_acceptance(&gaps, Summary::of(self.test, &progress.reports)).map(Some);
         }
         Ok(None)
     }
@@ -338,7 +337,7 @@ impl Search<'_> {
                         let interleavings = plural(report.interleavings as usize, "interleaving", "interleavings");
                         lines.push(format!("  {interleavings} of that scenario showed no bug"));
                     }
-                    lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports, false).text));
+                    lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports).text));
 
                     let mut is_saved = false;
                     if failure.evidence.timeline.is_some() {

@@ -3,6 +3,7 @@
 use crate::Call;
 use crate::explorer::{Explorer, Probe};
 use crate::pin::Pin;
+use proofmark_child::internal::gaps::Accepted;
 use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +17,7 @@ pub(crate) struct Test {
     pub operations: Vec<Operation>,
     pub specifications: Vec<Box<dyn Explicit>>,
     pub options: Options,
-    /// Remarks on statements that have no effect on their operation. A pass prints them as reservations.
-    pub ignored: Vec<String>,
+    pub accepted: Accepted,
 }
 
 impl Test {

@@ -323,7 +323,8 @@ mod tests {
         let test = Threads::shuttle(|| (Mutex::new(Value::new(0)), Value::new(0)))
             .operation("locked", |values, call| values.0.lock().unwrap().replace(call.number()))
             .operation("unlocked", |values, call| write(&values.1, call));
-        assert_race(test.runs(20).pin("; locked | locked;").pin("; unlocked | unlocked;"), "another writes it");
+        let test = test.accept(["unchecked-write"]).runs(20);
+        assert_race(test.pin("; locked | locked;").pin("; unlocked | unlocked;"), "another writes it");
     }
 
     #[test]

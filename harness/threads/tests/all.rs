@@ -3,6 +3,7 @@
 mod advice;
 mod explorers;
 mod files;
+mod gaps;
 mod histories;
 mod memory;
 mod processes;

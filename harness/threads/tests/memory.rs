@@ -1,6 +1,7 @@
 //! Memory orderings, spin loops and values.
 
 use crate::fails;
+use crate::gaps::has_gaps;
 use loom::sync::atomic::{AtomicBool, AtomicUsize, fence};
 use proofmark_threads::{Threads, Value};
 use std::mem;
@@ -40,9 +41,12 @@ fn a_later_acquire_does_not_hide_a_missing_one() {
 }
 
 #[test]
-fn two_threads_that_spin_for_a_third_lower_the_bound() {
-    let coverage = spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;").assert_ok();
-    assert!(coverage.to_string().contains("only 1 preemption in 1 scenario"), "{coverage}");
+fn two_threads_that_spin_for_a_third_leave_a_gap_in_the_bound() {
+    let test = || spin_lock(Acquire, Release).max_calls(0).pin("; replace | replace | replace;");
+    let texts = ["is incomplete: loom finished only 1 of 2 `preemptions` in 1 scenario", "`preemptions(1)`"];
+    has_gaps(test, &texts, &["lowered-preemptions"]);
+
+    let coverage = test().preemptions(1).assert_ok();
     assert!(coverage.to_string().contains("code that follows a bounded spin may be untested"), "{coverage}");
 }
 

@@ -32,7 +32,7 @@ fn reading_a_shared_value_tests_the_drops_but_taking_it_does_not() {
             .max_calls(2)
     };
     let coverage = test().operation("get", |value, _| value.lock().unwrap().as_ref().map(Value::get)).assert_ok();
-    assert!(!coverage.to_string().contains("no thread ran"), "{coverage}");
+    assert!(coverage.to_string().contains("`owner.get` returned Some(0)"), "{coverage}");
     fails(test().operation("take", |value, _| value.lock().unwrap().take()), &["is vacuous", "except `drop`"]);
 }
 

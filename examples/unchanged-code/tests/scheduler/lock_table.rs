@@ -98,7 +98,9 @@ fn timeout(bug: Planted<Bug>) -> Threads<Store, Store> {
 }
 
 fn explore<T: 'static>(create: impl Fn() -> T + Send + Sync + 'static) -> Threads<T> {
-    Threads::scheduled(create).random_scenarios(0, 0).runs(if is_deep() { 50 } else { FEW_RUNS })
+    // The table notes the time of each request for its views. Only loom's tests let a waiter's limit of fairness pass.
+    let test = Threads::scheduled(create).accept(["stopped-clock"]);
+    test.random_scenarios(0, 0).runs(if is_deep() { 50 } else { FEW_RUNS })
 }
 
 #[track_caller]

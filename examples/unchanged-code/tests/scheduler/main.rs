@@ -2,6 +2,7 @@
 
 mod exchanges;
 mod findings;
+mod gaps;
 #[cfg(feature = "lock-table")]
 mod lock_table;
 mod memory;

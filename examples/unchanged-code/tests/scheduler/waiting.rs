@@ -1,11 +1,10 @@
 //! Timed waits, spurious and lost wakeups, and deadlocks.
 
-use crate::{SEARCHED, briefly, fails, only, passes};
+use crate::{SEARCHED, fails, only, passes};
 use proofmark_testing::threads::Threads;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Condvar, Mutex, MutexGuard};
-use std::thread;
 use std::time::{Duration, Instant};
 
 #[test]
@@ -40,25 +39,6 @@ fn a_call_that_gives_up_as_soon_as_it_waits_needs_no_preemption_for_that() {
             opened.notify_all();
         });
     fails(only("; pass | open;", test).preemptions(1).runs(0), &["panics: the gate has opened too late"]);
-}
-
-#[test]
-fn a_stale_time_shows_only_with_an_operation_that_sleeps() {
-    let limiter = || {
-        Threads::scheduled(|| Mutex::new(Instant::now())).operation("refill", |last_refill, _| {
-            let now = Instant::now();
-            let last_refill = std::mem::replace(&mut *last_refill.lock().unwrap(), now);
-            assert!(last_refill <= now, "time runs backwards");
-        })
-    };
-    passes(briefly(limiter()), &["no time passed, but the code or a library reads the clock"]);
-
-    let with_time = limiter().operation("sleep", |_, _| {
-        static TURN: Mutex<()> = Mutex::new(());
-        let _turn = TURN.lock();
-        thread::sleep(TIMEOUT);
-    });
-    fails(briefly(with_time).max_calls(3).preemptions(2), &["panics: time runs backwards", "  panics at ["]);
 }
 
 #[test]

@@ -75,6 +75,10 @@ impl Explorer for Loom {
         thread::yield_now();
     }
 
+    fn accesses(&self) -> u64 {
+        loom_log::branches()
+    }
+
     fn has_yielded(&self) -> bool {
         loom_log::yields() > 0
     }

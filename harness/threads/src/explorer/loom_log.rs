@@ -1,4 +1,4 @@
-//! Reads the log of loom 0.7, which alone tells when threads yield and switch.
+//! Reads the log of loom 0.7, which alone tells when threads yield, and where they can switch.
 //!
 //! Its texts are no part of loom's API, and features of tracing can remove them. The self-test notices both.
 
@@ -8,7 +8,7 @@ use crate::lock;
 use std::backtrace::Backtrace;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex};
 use tracing::field::Field;
 use tracing::span::{Attributes, Id, Record};
@@ -22,12 +22,18 @@ pub(super) fn listen(work: impl FnOnce()) {
 
 pub(super) fn begin_execution() {
     YIELDS.store(0, Ordering::Relaxed);
+    BRANCHES.store(0, Ordering::Relaxed);
     IS_TRACING.store(false, Ordering::Relaxed);
 }
 
 /// Returns the number of yields in the current execution.
 pub(super) fn yields() -> usize {
     YIELDS.load(Ordering::Relaxed)
+}
+
+/// Returns the number of accesses in the current execution before which loom could switch threads.
+pub(super) fn branches() -> u64 {
+    BRANCHES.load(Ordering::Relaxed)
 }
 
 pub(super) fn start_trace(now: Box<dyn Fn() -> usize + Send>) {
@@ -56,12 +62,16 @@ pub(super) fn take_trace() -> Trace {
     }
 }
 
-/// Takes the trace, and returns whether it has a yield, a switch away from each of two threads, and both kinds of
-/// doubtful access. Unlike [`take_trace`], it does not resolve backtraces, which is slow.
+/// Takes the trace, and returns whether it has a branch, a yield, a switch away from each of two threads, and both
+/// kinds of doubtful access. Unlike [`take_trace`], it does not resolve backtraces, which is slow.
 pub(super) fn has_seen_each_event() -> bool {
     let Some(recorder) = lock(&RECORDER).take() else { return false };
     let stopped: BTreeSet<_> = recorder.stops.iter().map(|stop| stop.thread).collect();
-    yields() > 0 && stopped == BTreeSet::from([0, 1]) && recorder.has_doubtful_load() && recorder.has_doubtful_store()
+    branches() > 0
+        && yields() > 0
+        && stopped == BTreeSet::from([0, 1])
+        && recorder.has_doubtful_load()
+        && recorder.has_doubtful_store()
 }
 
 struct Recorder {
@@ -135,13 +145,18 @@ struct Listener;
 
 impl Subscriber for Listener {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        let may_be_yield = ["thread", "switch"].iter().all(|name| metadata.fields().field(name).is_some());
         metadata.is_event()
             && metadata.target().starts_with("loom::")
-            && (may_be_yield || IS_TRACING.load(Ordering::Relaxed))
+            && (has_field(metadata, "switch") || IS_TRACING.load(Ordering::Relaxed))
     }
 
     fn event(&self, event: &Event<'_>) {
+        // Branches are so frequent that formatting their message would slow the search.
+        if has_field(event.metadata(), "switch") && !has_field(event.metadata(), "thread") {
+            BRANCHES.fetch_add(1, Ordering::Relaxed);
+            return;
+        }
+
         let message = field(event, "message");
         if message == "yield_now" {
             YIELDS.fetch_add(1, Ordering::Relaxed);
@@ -164,6 +179,10 @@ impl Subscriber for Listener {
     fn enter(&self, _: &Id) {}
 
     fn exit(&self, _: &Id) {}
+}
+
+fn has_field(metadata: &Metadata<'_>, name: &str) -> bool {
+    metadata.fields().field(name).is_some()
 }
 
 /// Returns the text of a field, which is empty if the event lacks it.
@@ -213,6 +232,7 @@ fn is_in_thread_local(backtrace: &str) -> bool {
 }
 
 static YIELDS: AtomicUsize = AtomicUsize::new(0);
+static BRANCHES: AtomicU64 = AtomicU64::new(0);
 static IS_TRACING: AtomicBool = AtomicBool::new(false);
 static RECORDER: Mutex<Option<Recorder>> = Mutex::new(None);
 

@@ -83,6 +83,14 @@ impl Explorer for Scheduler {
         turns::give_way();
     }
 
+    fn accesses(&self) -> u64 {
+        turns::with_state(|state| state.atomics)
+    }
+
+    fn clock_reads(&self) -> u32 {
+        turns::with_state(|state| state.clock_reads)
+    }
+
     fn has_yielded(&self) -> bool {
         turns::with_state(|state| state.has_spun)
     }

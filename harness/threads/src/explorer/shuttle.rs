@@ -58,6 +58,11 @@ impl Explorer for Shuttle {
         thread::yield_now();
     }
 
+    fn accesses(&self) -> u64 {
+        // This also counts the times that the same thread has continued.
+        shuttle::current::context_switches() as u64
+    }
+
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }

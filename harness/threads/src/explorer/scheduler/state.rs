@@ -38,6 +38,8 @@ pub(super) struct State {
     /// The time since the start of the execution.
     pub clock: Duration,
     pub clock_reads: u32,
+    /// Number of timed waits and sleeps that have expired.
+    expiries: u32,
     /// Number of times that a thread has had to give way.
     forced_switches: u32,
     /// Whether another thread has then run.
@@ -155,6 +157,7 @@ impl State {
             max_steps: plan.options.max_branches,
             clock: Duration::ZERO,
             clock_reads: 0,
+            expiries: 0,
             forced_switches: 0,
             has_spun: false,
             blocks: 0,
@@ -174,10 +177,12 @@ impl State {
     }
 
     pub(super) fn use_of_clock(&self) -> Clock {
-        match (self.clock_reads, self.clock) {
-            (0, _) => Clock::Unread,
-            (_, Duration::ZERO) => Clock::Still,
-            _ => Clock::Advanced,
+        if self.clock_reads == 0 {
+            Clock::Unread
+        } else if self.expiries == 0 && self.clock < MIN_SPIN_TIME {
+            Clock::Still
+        } else {
+            Clock::Advanced
         }
     }
 
@@ -234,6 +239,7 @@ impl State {
             // Code that reads the clock after its wait must find that the deadline has passed.
             self.clock = self.clock.max(deadline.saturating_add(Duration::from_nanos(1)));
             self.running().has_expired = true;
+            self.expiries += 1;
             if next >= self.first_of_object {
                 self.idle_expiries += 1;
             }
@@ -327,6 +333,8 @@ pub(super) const MAIN: usize = 0;
 const TYPICAL_STEPS: usize = 512;
 /// A constructor may fill a large table, which is no reason to stop.
 const LONE_POINTS_PER_STEP: usize = 100;
+/// Frequent reads move the clock a little, which must not pass for a test of time. A long spin moves it more.
+const MIN_SPIN_TIME: Duration = Duration::from_millis(1);
 const SPINS_PER_EXPIRY: u32 = 4;
 const BLOCKS_PER_EXPIRY: u32 = 64;
 const MAX_IDLE_EXPIRIES: u32 = 16;
