@@ -92,8 +92,7 @@ mod clock;
 mod contract;
 mod coverage;
 mod event;
-#[doc(hidden)]
-pub mod gaps;
+mod gaps;
 mod links;
 mod measure;
 mod page;
@@ -116,3 +115,9 @@ pub use contract::{Fault, Network};
 pub use coverage::Coverage;
 pub use proofmark_monitors::{self as monitors, Phase};
 pub use test::Start;
+
+/// The items that only proofmark's own crates use.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::gaps::KINDS;
+}

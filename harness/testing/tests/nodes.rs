@@ -5,6 +5,7 @@ mod catching_up;
 mod commitment;
 mod contract;
 pub(crate) mod files;
+mod gaps;
 mod lease;
 mod membership;
 mod mutex;

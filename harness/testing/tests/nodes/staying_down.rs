@@ -2,7 +2,7 @@
 
 use super::backup::log_with_defaults;
 use super::pins::file_in;
-use super::{STEPS, fails_with, is_vacuous, passes, violates};
+use super::{is_vacuous, passes, violates};
 use proofmark_testing::nodes::{Fault, Network, Nodes};
 use std::mem::take;
 
@@ -23,18 +23,6 @@ fn a_stated_number_also_limits_the_nodes_that_the_state_allows() {
     };
     violates(test(), "one is down");
     passes(test().tolerated_failures(|_| 1));
-}
-
-#[test]
-fn a_test_in_which_no_node_stays_down_has_a_gap() {
-    let with_members = || log_with_defaults(None).members(|node| (0..node.start.nodes).collect());
-    let never = || log_with_defaults(None).may_stay_down(|_, _| false);
-    for test in [&with_members as &dyn Fn() -> _, &never] {
-        let report = fails_with(test().steps(STEPS), "The `Nodes` test is vacuous: no node stayed down");
-        assert!(report.contains(r#"add `.accept(["no-permanent-crash"])`"#), "{report}");
-        assert_eq!(test().steps(STEPS).accept(["no-permanent-crash"]).assert_ok().reservations.len(), 1);
-    }
-    passes(with_members().tolerated_failures(|_| 0));
 }
 
 #[test]
