@@ -396,7 +396,7 @@ impl<M, C> CrashTest<M, C> {
     /// | --- | --- |
     /// | `Kill` | Each crash is a power loss, so no recovery meets unsynced data. |
     /// | `TornWrite` | A crash loses all unsynced changes or none. |
-    /// | `FailingDisk` | No call fails with `EIO`. With [`all_faults`](Self::all_faults), a discarding sync still does. |
+    /// | `FailingDisk` | No call fails with `EIO`. After `all_faults`, a sync that discards its data still does. |
     /// | `FullDisk` | No write is short, or fails with `ENOSPC`. |
     /// | `DiscardingSync` | A failed sync leaves its data for the next one. |
     /// | `SlowDisk` | No time passes during a change or a sync. |

@@ -3,6 +3,7 @@
 #[path = "../../testing/tests/crash_points/report.rs"]
 mod report;
 
+use proofmark_sim::FaultKind;
 use proofmark_sim::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Result;
@@ -52,9 +53,16 @@ fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connect
         .perform(|database, action, _| perform(database, *action))
         .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
-        .reopen(open);
+        .reopen(open)
+        // SQLite trusts what it finds in the cache. After a kill, it syncs nothing for a repeated change that it finds
+        // done. After a failed sync, it appends to a log whose earlier frames will never reach the disk.
+        .without([FaultKind::Kill, FaultKind::DiscardingSync]);
     // The default settings take minutes, so only deep runs have them.
-    if is_deep { test } else { test.skip_creation().states_per_point(4) }
+    if is_deep {
+        test
+    } else {
+        test.skip_creation().states_per_point(4).without([FaultKind::WallClockJump, FaultKind::PauseClient])
+    }
 }
 
 fn perform(database: &Connection, action: Action) -> Result {

@@ -190,7 +190,7 @@ impl Test<'_> {
         Ok(recording)
     }
 
-    /// Crashes at a point at which lost data would show, so that code which never syncs fails however few rounds follow.
+    /// Crashes where lost data would show, so that code which never syncs fails however few rounds follow.
     fn crash_where_loss_shows(&mut self, runs: &[Run]) -> Result<(), Stop> {
         self.search.is_hurried = false;
         self.search.pass = Pass::Crashes;

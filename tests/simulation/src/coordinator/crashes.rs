@@ -6,6 +6,7 @@
 use super::assert_killed;
 use proofmark_impl::Planted;
 use proofmark_impl::coordinator::{Bug, Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
+use proofmark_sim::FaultKind;
 use proofmark_sim::crash_points::Reopen;
 use proofmark_test_support::{is_deep, leave_to_deep};
 use proofmark_testing::drive;
@@ -59,6 +60,8 @@ fn test(planted: Planted<Bug>) {
         .restart(|action| *action == Action::Restart)
         .skip_creation()
         .atomic_sectors(true)
+        // Each would multiply the recoveries, and the tests of the log have them.
+        .without([FaultKind::DiscardingSync, FaultKind::SlowDisk, FaultKind::WallClockJump, FaultKind::PauseClient])
         .states_per_point(4)
         .max_failures(1)
         .assert_ok();

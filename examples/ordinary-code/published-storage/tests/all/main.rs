@@ -7,6 +7,7 @@ mod of_queue_file;
 mod of_redb;
 mod of_rusty_leveldb;
 
+use proofmark_testing::sim::FaultKind;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Requires that a test finds a divergence, and that its report has all these parts.
@@ -18,3 +19,7 @@ fn assert_finds<T>(test: impl FnOnce() -> T, parts: &[&str]) {
         assert!(report.contains(part), "`{part}` is missing in:\n{report}");
     }
 }
+
+/// No defect needs these faults, so the tests spend their time on the others.
+const UNNEEDED: [FaultKind; 4] =
+    [FaultKind::DiscardingSync, FaultKind::SlowDisk, FaultKind::WallClockJump, FaultKind::PauseClient];

@@ -1,4 +1,4 @@
-use crate::assert_finds;
+use crate::{UNNEEDED, assert_finds};
 use okaywal::{Configuration, Entry, EntryId, LogManager, SegmentReader, WriteAheadLog};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
@@ -42,7 +42,10 @@ fn open() -> Result<(WriteAheadLog, Entries)> {
         }
     }
     let configuration = Configuration::default_for("/wal").preallocate_bytes(8_192).checkpoint_after_bytes(4_096);
-    Ok((configuration.open(entries.clone())?, entries))
+    let log = configuration.open(entries.clone())?;
+    // This keeps the name of its directory.
+    File::open("/")?.sync_all()?;
+    Ok((log, entries))
 }
 
 fn log() -> Log<(WriteAheadLog, Entries)> {
@@ -62,5 +65,5 @@ fn one_run_shows_all_three_defects() {
     let lost_commit = "`entries` disagrees with the model after the loss of the rename of wal-#-cp";
     // With this limit, a slow machine finds the lost commit too.
     let test = log().reopen(open).time_limit(Duration::from_mins(3));
-    assert_finds(|| test.assert_ok(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
+    assert_finds(|| test.without(UNNEEDED).assert_ok(), &[lost_commit, "UnexpectedEof", "crc check failed"]);
 }

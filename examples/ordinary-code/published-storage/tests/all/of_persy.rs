@@ -1,4 +1,4 @@
-use crate::assert_finds;
+use crate::{UNNEEDED, assert_finds};
 use persy::{Config, Persy};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
@@ -22,5 +22,5 @@ fn a_record_has_wrong_bytes() {
         .read(|persy| Ok(persy.scan("queue")?.map(|(_, entry)| entry).collect()))
         .reopen(open)
         .skip_creation();
-    assert_finds(|| test.assert_ok(), &["wrong bytes"]);
+    assert_finds(|| test.without(UNNEEDED).assert_ok(), &["wrong bytes"]);
 }

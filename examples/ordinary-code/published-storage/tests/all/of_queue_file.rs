@@ -1,4 +1,4 @@
-use crate::assert_finds;
+use crate::{UNNEEDED, assert_finds};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::Log;
 use proofmark_testing::sim::FaultKind;
@@ -30,16 +30,16 @@ fn pop(queue: &mut QueueFile) -> Result<Option<Vec<u8>>> {
 #[test]
 fn it_does_not_open_after_it_was_emptied() {
     let test = queue().pop(pop).reopen(open).skip_creation().without([FaultKind::FailingDisk, FaultKind::FullDisk]);
-    assert_finds(|| test.assert_ok(), &["header claims"]);
+    assert_finds(|| test.without(UNNEEDED).assert_ok(), &["header claims"]);
 }
 
 #[test]
 fn it_does_not_open_after_a_crash_in_its_creation() {
-    assert_finds(|| queue().reopen(open).assert_ok(), &["file too short"]);
+    assert_finds(|| queue().reopen(open).without(UNNEEDED).assert_ok(), &["file too short"]);
 }
 
 #[test]
 fn an_element_is_unreadable_after_a_failed_write() {
     let test = queue().reopen(open).skip_creation().without([FaultKind::FailingDisk]);
-    assert_finds(|| test.assert_ok(), &["after a failed call", "ENOSPC"]);
+    assert_finds(|| test.without(UNNEEDED).assert_ok(), &["after a failed call", "ENOSPC"]);
 }

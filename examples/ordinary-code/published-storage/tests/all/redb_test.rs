@@ -21,5 +21,6 @@ pub fn redb_survives_crashes() {
         .reopen(|| Ok(Database::open("/map.redb")?))
         .skip_creation()
         .time_limit(super::TIME_LIMIT)
+        .without(crate::UNNEEDED)
         .assert_ok();
 }
