@@ -472,6 +472,7 @@ impl<M, C> CrashTest<M, C> {
     ///     .reopen(open)
     ///     .skip_creation()
     ///     .known_failure("ParseIntError")
+    ///     .accept(["mostly-known-failures"]) // Over half of the crashes show that bug.
     ///     .assert_ok();
     /// ```
     ///
