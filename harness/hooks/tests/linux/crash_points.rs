@@ -7,6 +7,8 @@ use proofmark_testing::driver::Result;
 use proofmark_testing::stateright::Model;
 use std::fs::{self, File};
 use std::panic::catch_unwind;
+use std::process::Command;
+use std::{env, thread};
 
 /// A byte that changes from 0 to 1.
 struct Flag;
@@ -44,6 +46,7 @@ fn test(open: fn() -> Result<File>, set: fn(&File) -> Result) -> CrashTest<Flag,
         .walk_steps(0)
         .reopen(open)
         .without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
+        .without([FaultKind::WallClockJump, FaultKind::PauseClient])
 }
 
 /// Sets the first byte, and syncs the page at an offset.
@@ -74,6 +77,43 @@ fn kill_finds_only_the_current_process() {
         open()
     };
     assert!(test(open, |file| store(file, 0)).assert_ok().states > 0);
+}
+
+/// The simulator keeps one record of the trap for the whole process, so this test runs in a process of its own.
+#[test]
+fn a_system_without_the_trap_is_a_gap() {
+    const IS_CHILD: &str = "PROOFMARK_TEST_WITHOUT_TRAP";
+    if env::var_os(IS_CHILD).is_none() {
+        let mut child = Command::new(env::current_exe().unwrap());
+        let output = child.args(["--exact", thread::current().name().unwrap()]).env(IS_CHILD, "1").output().unwrap();
+        return assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    }
+
+    refuse_trap();
+    let correct = || test(open, |file| store(file, 0));
+    let report = catch_unwind(|| correct().assert_ok()).unwrap_err().downcast::<String>().unwrap();
+    for part in ["is incomplete: this system cannot trap system calls", r#"`.accept(["no-system-call-trap"])`"#] {
+        assert!(report.contains(part), "{report}");
+    }
+    assert!(correct().accept(["no-system-call-trap"]).assert_ok().states > 0);
+}
+
+/// Lets `prctl` fail with `EINVAL` in this thread and its new ones, as Linux before 5.11 does for the trap.
+fn refuse_trap() {
+    let instruction = |code: u32, k, jf| libc::sock_filter { code: code as u16, jt: 0, jf, k };
+    let mut filter = [
+        // The number of the call is at the offset 0.
+        instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0),
+        instruction(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, libc::SYS_prctl as u32, 1),
+        instruction(libc::BPF_RET | libc::BPF_K, libc::SECCOMP_RET_ERRNO | libc::EINVAL as u32, 0),
+        instruction(libc::BPF_RET | libc::BPF_K, libc::SECCOMP_RET_ALLOW, 0),
+    ];
+    let program = libc::sock_fprog { len: filter.len() as u16, filter: filter.as_mut_ptr() };
+    // SAFETY: The call has only numbers as arguments.
+    assert_eq!(unsafe { libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1_u64, 0_u64, 0_u64, 0_u64) }, 0);
+    let mode = u64::from(libc::SECCOMP_MODE_FILTER);
+    // SAFETY: The program and its instructions outlive the call, which copies them.
+    assert_eq!(unsafe { libc::prctl(libc::PR_SET_SECCOMP, mode, &raw const program) }, 0);
 }
 
 const PAGE: usize = 4_096;

@@ -201,8 +201,8 @@ fn a_sample_passes_with_the_faults_that_fit_into_its_time() {
 fn broken_map_under_short_time_limits() {
     // Short limits stand for slow code or a busy machine. No gap lets the test pass.
     let gaps = proofmark_testing::crash_points::internal::KINDS.iter().map(|kind| kind.name);
-    for milliseconds in (0..30).map(|step| 1.5_f64.powi(step) as u64) {
-        let report = fails(map(false).time_limit(Duration::from_millis(milliseconds)).accept(gaps.clone()), &[]);
+    for limit in (0..30).map(|step| Duration::from_millis(1).mul_f64(1.5_f64.powi(step))) {
+        let report = fails(map(false).time_limit(limit).accept(gaps.clone()), &[]);
         if report.contains("diverges: after a crash") {
             return;
         }
