@@ -3,8 +3,8 @@
 mod specifications;
 
 use crate::checker::log::LogOptions;
-use crate::checker::{ERASED, Purpose, typed};
-use crate::clock::{TICK, nanos};
+use crate::checker::{Cluster, ERASED, Purpose, typed};
+use crate::clock::{MAX_START, TICK, nanos};
 use crate::links::MAX_NODES;
 use crate::test::{Code, Test};
 use crate::{Coverage, Fault, Network, Start, search};
@@ -78,7 +78,9 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             clients: 0,
             longest_timeout: TICK,
             max_drift: None,
+            max_offset: None,
             may_crash: Vec::new(),
+            may_stay_down: None,
             tolerated_failures: None,
             seed: 0,
             steps: 2_000_000,
@@ -199,10 +201,31 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Lets some nodes fail for good, and requires progress of the others. The closure gets [`Start::nodes`], and
-    /// returns how many of them may fail. Any client but one may then fail too. By default, all nodes return.
+    /// returns how many of them may fail. Any client but one may then fail too.
+    ///
+    /// By default, a minority of the nodes of a [log](Self::replicated_log) or of [consensus](Self::consensus) may fail
+    /// for good, and in any other test all nodes return. There is no default if the [members](Self::members) change.
     #[track_caller]
     pub fn tolerated_failures(mut self, tolerated: impl Fn(usize) -> usize + Send + Sync + 'static) -> Self {
         set_once(&mut self.test.tolerated_failures, "`tolerated_failures`", Box::new(tolerated));
+        self
+    }
+
+    /// Lets a node stay down while this returns true for all nodes and its number, and requires progress of the others.
+    /// That node is `None`, like any other that is down. This replaces the default of a minority, but a stated number
+    /// of [`tolerated_failures`](Self::tolerated_failures) also holds. One node always remains, and one client.
+    ///
+    /// The answer may change, as when a removed member is added again. If the others are stuck after the faults, the
+    /// closure is asked again, and a node that may no longer stay down restarts. If [`Fault::Restart`] is excluded,
+    /// that run ends without the goals instead.
+    #[track_caller]
+    pub fn may_stay_down(mut self, allows: impl Fn(&[Option<&N>], usize) -> bool + Send + Sync + 'static) -> Self {
+        let erased = move |cluster: &Cluster, node: usize| {
+            let mut nodes = cluster.all();
+            nodes[node] = None;
+            allows(&nodes, node)
+        };
+        set_once(&mut self.test.may_stay_down, "`may_stay_down`", Box::new(erased));
         self
     }
 
@@ -216,6 +239,13 @@ impl<N: 'static, S> Nodes<N, S> {
     pub fn max_drift(mut self, fraction: f64) -> Self {
         assert!((0.0..=1.0).contains(&fraction), "the drift must be from 0 to 1, such as 0.01 for one percent");
         self.test.max_drift = Some((fraction * 1e6) as u64);
+        self
+    }
+
+    /// Lets the clocks start between zero and this time, for a protocol that relies on synchronised clocks. From there
+    /// they drift apart as [`Self::max_drift`] allows. By default, they start up to 1,000 longest timeouts apart.
+    pub fn max_offset(mut self, bound: Duration) -> Self {
+        self.test.max_offset = Some(nanos(bound).min(MAX_START));
         self
     }
 }
@@ -253,8 +283,9 @@ impl<N, S> Nodes<N, S> {
         self
     }
 
-    /// Limits the memory to which a closure that does not return may grow the process. The default is 80 % of the memory
-    /// that is available.
+    /// Limits the memory of the process, which includes the nodes and the messages in flight. A search that reaches it
+    /// is *incomplete*, and a closure that grows far beyond it without returning ends the process. The default is 80 %
+    /// of the memory that is available, and the runs always get 256 MiB.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.test.max_memory = Some(bytes);
         self

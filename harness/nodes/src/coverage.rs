@@ -3,8 +3,7 @@
 use crate::Fault;
 use crate::checker::{Purpose, Witnesses};
 use crate::gaps::{
-    FEW_DECISIONS, INEFFECTIVE_FAULT, LAGGING_MEMBER, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH,
-    PARTLY_JUDGED,
+    FEW_DECISIONS, INEFFECTIVE_FAULT, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH, PARTLY_JUDGED,
 };
 use crate::measure::{Failover, MAX_TIMEOUTS, Measures};
 use crate::run::{Failed, Finished, Source};
@@ -56,7 +55,6 @@ pub(crate) struct Tally {
     passed: u64,
     deciding_runs: u64,
     partly_judged_runs: u64,
-    has_lagged: bool,
     messages: u64,
     faults: [u64; Fault::ALL.len()],
     stops: u64,
@@ -92,7 +90,6 @@ impl Tally {
         self.passed += 1;
         self.deciding_runs += u64::from(run.early_decisions > 0);
         self.partly_judged_runs += u64::from(run.is_partly_judged);
-        self.has_lagged |= run.counts.lags;
         self.messages += run.counts.messages;
         self.stops += run.counts.stops;
         for (total, number) in self.faults.iter_mut().zip(run.counts.faults) {
@@ -105,6 +102,11 @@ impl Tally {
         self.totals.runs += 1;
         self.totals.steps += failed.counts.inputs.max(1);
         self.known[index] += 1;
+    }
+
+    /// Returns whether no node has stayed down yet, although some may.
+    pub(crate) fn lacks_stop(&self, test: &Test) -> bool {
+        self.stops == 0 && test.promises_stops()
     }
 
     /// Returns the reason why the runs have tested nothing, if so.
@@ -124,9 +126,6 @@ impl Tally {
     /// Returns the promises of the test that its runs have not checked.
     pub(crate) fn gaps(&self, test: &Test) -> Vec<Gap> {
         let mut gaps = Vec::new();
-        if self.has_lagged {
-            gaps.push(LAGGING_MEMBER.gap("a member may lack decided values until a further proposal"));
-        }
         if self.failover() == Some(Failover::Never) {
             let nodes = plural(test.measured_size(), "node", "nodes");
             let time = test.time_text(MAX_TIMEOUTS * test.longest_timeout);
@@ -144,9 +143,10 @@ impl Tally {
             let name = format!("{fault:?}");
             gaps.push(INEFFECTIVE_FAULT.gap_of(&name, format!("the fault `{name}` never had an effect")));
         }
-        if self.stops == 0 && test.sizes.iter().any(|&size| test.max_stopped(size) > 0) {
-            let reason = "no node crashed permanently, although the test has `tolerated_failures`";
-            gaps.push(NO_PERMANENT_CRASH.gap(reason));
+        if self.lacks_stop(test) {
+            gaps.push(NO_PERMANENT_CRASH.gap("no node stayed down, although the test requires progress without some"));
+        } else if test.log.members.is_some() && !test.states_failures() {
+            gaps.push(NO_PERMANENT_CRASH.gap("no node stayed down, since a test with `members` must say which may"));
         }
         if self.known.iter().sum::<u64>() > self.passed {
             gaps.push(MOSTLY_KNOWN_FAILURES.gap("most runs ended with a known failure"));

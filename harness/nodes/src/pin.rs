@@ -5,7 +5,9 @@
 //! stored. Older files have those texts as the actions of their steps. The constant `test` names the test.
 
 use crate::checker::{FailureKind, Purpose, model};
+use crate::clock::MAX_START;
 use crate::event::{Event, Numbered, RANDOM_LIMIT};
+use crate::links::MAX_NODES;
 use crate::run::{Context, Failed, Job, Source};
 use crate::shrink::{MAX_REPETITIONS, Shrunk};
 use crate::test::Test;
@@ -22,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The conditions under which the events have failed.
 #[derive(Serialize, Deserialize)]
@@ -29,6 +32,9 @@ struct Header {
     version: u32,
     nodes: usize,
     seed: u64,
+    /// The nanoseconds at which each node's clock starts. In version 1, all start at zero.
+    #[serde(default)]
+    clocks: Vec<u64>,
     /// The names of the specifications, by the indices in the events.
     specifications: Vec<String>,
     /// The [features] of the test that the failure relies on.
@@ -56,15 +62,13 @@ enum Refusal {
 pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> Files {
     let failed = &shrunk.failed;
     let setup = failed.trace.setup;
-    // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
-    let is_rule = matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness);
-    let needs_rule = |name: &str| !is_rule || name == failed.failure.rule || name == model::RULE;
     let header = Header {
         version: VERSION,
         nodes: setup.servers,
         seed: setup.seed,
+        clocks: setup.clocks[..setup.servers + test.clients].to_vec(),
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
-        needs: features(test, |fault| has_fault(failed, fault), needs_rule, failed.counts.stops > 0),
+        needs: features(test, Some(failed)),
         is_flaky: shrunk.is_flaky,
     };
     let texts: Vec<_> = std::iter::once(json(&header)).chain(failed.events().iter().map(json)).collect();
@@ -123,8 +127,12 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
     let (header, mut events) = read(saved).map_err(Refusal::Malformed)?;
     adapt(test, &header, &mut events).map_err(Refusal::Needs)?;
     let mut may_lack_crash = !test.may_crash.is_empty() && events.iter().any(is_crash);
+    let is_restricted = test.may_stay_down.is_some() || !test.may_crash.is_empty();
+    let mut lacks_stop = is_restricted && events.iter().any(|numbered| matches!(numbered.event, Event::Stop(_)));
 
-    let exact = Job::replay(Setup { servers: header.nodes, seed: header.seed }, &events).told();
+    let mut setup = Setup::new(header.nodes, header.seed);
+    setup.clocks[..header.clocks.len()].copy_from_slice(&header.clocks);
+    let exact = Job::replay(setup, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
     let loose = Job { source: Source::LooseTrace(events), ..exact.clone() };
     let runs = if header.is_flaky { MAX_REPETITIONS } else { 2 };
@@ -135,9 +143,13 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
         coverage.steps += run.counts.inputs;
         coverage.decisions += run.decisions as u64;
         may_lack_crash &= run.counts.faults[Fault::Restart as usize] == 0;
+        lacks_stop &= run.counts.stops == 0;
         if let Some(failed) = run.failed
             && context.known(&failed.failure).is_none()
         {
+            if failed.failure.kind == FailureKind::Memory {
+                return Err(Refusal::Fails(report::out_of_memory(&failed.failure)));
+            }
             let shrunk = Shrunk { failed, is_flaky: header.is_flaky, is_cut_short: false };
             context.print_output(&shrunk);
             let lines = page::of(test, &shrunk).save_for_pin(file).lines;
@@ -147,6 +159,9 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
 
     if may_lack_crash {
         return Err(Refusal::Needs("a crash that `may_crash` allows".to_owned()));
+    }
+    if lacks_stop {
+        return Err(Refusal::Needs("a permanent crash that `may_stay_down` and `may_crash` allow".to_owned()));
     }
     Ok(Passed { coverage, was_flaky: header.is_flaky })
 }
@@ -187,21 +202,24 @@ fn has_fault(failed: &Failed, fault: Fault) -> bool {
         || (fault == Fault::Restart && failed.events().iter().any(is_crash))
 }
 
-/// Returns the names of the rules, and of the options that decide the effect of events.
-/// Pins store them, so they must not change.
-fn features(
-    test: &Test,
-    has_fault: impl Fn(Fault) -> bool,
-    needs_rule: impl Fn(&str) -> bool,
-    has_stops: bool,
-) -> Vec<String> {
+/// Returns the names of the rules, and of the options that decide the effect of events: those that a failure relies on,
+/// or else all. Pins store them, so they must not change.
+fn features(test: &Test, failed: Option<&Failed>) -> Vec<String> {
+    // Of the user's own rules, a failure needs only the one that it breaks. Any of them may panic or hang.
+    let broken_rule = failed
+        .filter(|failed| matches!(failed.failure.kind, FailureKind::Safety | FailureKind::Liveness))
+        .map(|failed| &failed.failure.rule);
+    let needs_rule = |name: &str| name == model::RULE || broken_rule.is_none_or(|broken| name == broken);
+    let has_stops = failed.is_none_or(|failed| failed.counts.stops > 0);
+
     let mut features = vec![format!("`Network::{:?}`", test.network), format!("`clients({})`", test.clients)];
     for fault in Fault::ALL {
-        if test.allows(fault) && has_fault(fault) {
+        if test.allows(fault) && failed.is_none_or(|failed| has_fault(failed, fault)) {
             features.push(format!("the fault `{fault:?}`"));
         }
     }
-    if has_stops && test.tolerated_failures.is_some() {
+    // This name stands for each way of letting nodes stay down.
+    if has_stops && (test.states_failures() || test.promises_stops()) {
         features.push("`tolerated_failures`".to_owned());
     }
     for specification in &test.specifications {
@@ -217,7 +235,7 @@ fn features(
     if test.log.is_at_most_once {
         features.push("`at_most_once`".to_owned());
     }
-    if test.log.catches_up_without_requests {
+    if test.log.must_catch_up_when_idle() && failed.is_none_or(|failed| failed.failure.is_lag_when_idle()) {
         features.push("`catches_up_without_requests`".to_owned());
     }
     features.push(if test.max_drift.is_some() { "`max_drift`" } else { "clocks without `max_drift`" }.to_owned());
@@ -235,8 +253,11 @@ fn read(saved: &Saved) -> Result<(Header, Vec<Numbered>), String> {
     let mut actions = texts.into_iter();
     let header: Header = serde_json::from_str(actions.next().unwrap_or_default())
         .map_err(|error| format!("its run has no header: {error}"))?;
-    if saved.schema != SCHEMA || header.version != VERSION {
+    if saved.schema != SCHEMA || !(1..=VERSION).contains(&header.version) {
         return Err("it has another version of the format than this program reads".to_owned());
+    }
+    if header.clocks.len() > MAX_NODES || header.clocks.iter().any(|&time| time > MAX_START) {
+        return Err("its clocks are out of range".to_owned());
     }
 
     let mut events: Vec<Numbered> = Vec::new();
@@ -264,11 +285,25 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     if !test.sizes.contains(&header.nodes) {
         return Err(format!("{} in `sizes`", header.nodes));
     }
-    let features = features(test, |_| true, |_| true, true);
+    let features = features(test, None);
     if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
     }
-    let stops = events.iter().filter(|step| matches!(step.event, Event::Stop(node) if node < header.nodes)).count();
+    let latest = header.clocks.iter().copied().max().unwrap_or(0);
+    if test.max_offset.is_some_and(|bound| latest > bound) {
+        return Err(format!("a `max_offset` of {:?}", Duration::from_nanos(latest)));
+    }
+
+    let mut stopped = 0_usize;
+    let mut stops = 0;
+    for step in &*events {
+        match step.event {
+            Event::Stop(node) if node < header.nodes => stopped += 1,
+            Event::Recall(node) if node < header.nodes => stopped = stopped.saturating_sub(1),
+            _ => {}
+        }
+        stops = stops.max(stopped);
+    }
     if stops > test.max_stopped(header.nodes) {
         return Err(format!("`tolerated_failures` of {stops} for {} nodes", header.nodes));
     }
@@ -288,4 +323,4 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
 
 const KIND: &str = "nodes";
 const RUN: &str = "run";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;

@@ -1,5 +1,6 @@
 //! The text of a failure: the broken rule, the events, and the state of each node.
 
+use crate::checker::Failure;
 use crate::run::Failed;
 use crate::shrink::Shrunk;
 use crate::story::Entry;
@@ -26,6 +27,17 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
     }
+    if failed.counts.stops > 0 && !test.states_failures() {
+        lines.push(MINORITY_DOWN.to_owned());
+    }
+    if failed.failure.is_lag_when_idle() && test.log.catches_up_without_requests.is_none() {
+        lines.push(LAG_WHEN_IDLE.to_owned());
+    }
+    // Only shrinking shows that the offsets matter.
+    if failed.trace.setup.has_offsets() && test.max_offset.is_none() && failed.description.is_some() && !shrunk.is_flaky
+    {
+        lines.push(OFFSETS.to_owned());
+    }
     let may_need_clocks = ["mutual exclusion", "rising tokens", "fresh reads"].contains(&failed.failure.rule.as_str());
     if may_need_clocks && test.code.timer.is_some() && test.max_drift.is_none() {
         lines.push(INDEPENDENT_CLOCKS.to_owned());
@@ -41,6 +53,14 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
 
 pub(crate) fn vacuous(reason: &str) -> String {
     format!("The `Nodes` test is vacuous: {reason}")
+}
+
+/// Returns the report of a test at its memory limit. It has no run, since none would repeat that.
+pub(crate) fn out_of_memory(failure: &Failure) -> String {
+    format!(
+        "{}\nSend smaller messages, set fewer `threads` or smaller `sizes`, or raise `max_memory`.",
+        failure.headline()
+    )
 }
 
 /// Returns the lines of the events, and those of the nodes at the end.
@@ -112,6 +132,12 @@ const LINES_OF_RECOVERY: usize = 24;
 
 const NO_STORAGE: &str = "The nodes have no storage, so a restart loses all their state. If the protocol does not \
     tolerate that, add `.without([Fault::Restart])`.";
+const MINORITY_DOWN: &str = "By default, any minority of the nodes may stay down. If the protocol needs all of them, \
+    add `.tolerated_failures(|_| 0)`. If it needs certain ones, such as a fixed primary, use `may_stay_down`.";
+const LAG_WHEN_IDLE: &str = "Every member must learn the whole log without a further proposal. If the protocol does \
+    not promise that, add `.needs_requests_to_catch_up()`.";
+const OFFSETS: &str = "The nodes' clocks start at different times. If the protocol relies on synchronised clocks, add \
+    `.max_offset(DURATION)`.";
 const INDEPENDENT_CLOCKS: &str =
     "The nodes' clocks are independent. If the protocol relies on leases, add `.max_drift(FRACTION)`.";
 const FLAKY: &str = "The code is flaky: the same events lead to different runs. Take random numbers from `Start::seed` \

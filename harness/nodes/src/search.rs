@@ -82,6 +82,11 @@ impl Search {
             let jobs = untested.iter().flat_map(|&size| self.random_jobs(&[size], 1)).collect();
             self.round(jobs)?;
         }
+        // Most runs have no node that stays down, so a short search may have missed them all.
+        while test.steps > 0 && self.tally.lacks_stop(test) && self.tally.runs() < MAX_RUNS_FOR_STOP {
+            let jobs = self.random_jobs(&test.sizes, MIN_ROUND);
+            self.round(jobs)?;
+        }
 
         let mut coverage = self.tally.coverage(test);
         if let Some(reason) = self.tally.vacuity(test) {
@@ -99,7 +104,7 @@ impl Search {
     /// Tells nodes that never decide anything, which is most likely a mistake in the closures, from a bug.
     fn run_without_faults(&mut self) -> Result<(), String> {
         let size = self.context.test.measured_size();
-        let job = self.job(size, Source::Trace(Vec::new())).told();
+        let job = self.job(size, Source::Trace(Vec::new()));
         let run = self.context.perform_one(job.clone());
         let Some(failed) = run.failed else { return Ok(()) };
 
@@ -107,7 +112,9 @@ impl Search {
         if is_stuck && self.context.test.has(Purpose::Decisions) {
             // That run has tried only one kind of request, and a measurement tries another.
             let measurement = self.job(size, Source::Measurement);
-            if self.context.perform_one(measurement).decisions == 0 {
+            if self.context.perform_one(measurement).decisions == 0 && !self.context.is_out_of_memory() {
+                // A description formats each message, so only a report gets one.
+                let failed = self.context.perform_one(job.told()).failed.unwrap_or(failed);
                 let reason = "nothing is decided even without faults; check the closures and the longest timeout";
                 return Err(report::vacuous(&format!("{reason}\n{}", report::events(&self.context.test, &failed))));
             }
@@ -141,6 +148,9 @@ impl Search {
     }
 
     fn explain(&mut self, job: &Job, failed: Failed) -> String {
+        if failed.failure.kind == FailureKind::Memory {
+            return report::out_of_memory(&failed.failure);
+        }
         let mut shrunk = shrink::shrink(&self.context, job, failed);
         if shrunk.is_flaky && shrunk.failed.description.is_none() {
             shrunk = self.find_described(&shrunk.failed).unwrap_or(shrunk);
@@ -178,7 +188,12 @@ impl Search {
     }
 
     fn job(&mut self, servers: usize, source: Source) -> Job {
-        Job { setup: Setup { servers, seed: self.rng.u64(..) }, source, recovers: true, is_told: false }
+        let mut setup = Setup::new(servers, self.rng.u64(..));
+        // An offset is a fault, so the runs without faults have none.
+        if matches!(source, Source::Plan(_)) {
+            setup = setup.with_offsets(&self.context.test);
+        }
+        Job { setup, source, recovers: true, is_told: false }
     }
 }
 
@@ -186,3 +201,5 @@ const MEASUREMENTS: usize = 9;
 /// The fewest and the most runs of a round.
 const MIN_ROUND: usize = 8;
 const MAX_ROUND: usize = 512;
+/// Number of runs up to which a search continues until a node has stayed down.
+const MAX_RUNS_FOR_STOP: u64 = 500;

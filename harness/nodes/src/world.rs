@@ -7,17 +7,19 @@ mod crashes;
 mod network;
 mod time;
 
-use crate::checker::{AnyNode, Checked, Checker, Cluster, Purpose};
+use crate::checker::{AnyNode, Checked, Checker, Cluster, Failure, FailureKind, Purpose};
 use crate::event::{Event, Numbered};
-use crate::links::{AnyMessage, LinkSet, Links};
+use crate::links::{AnyMessage, LinkSet, Links, MAX_NODES};
 use crate::story::Story;
 use crate::test::Test;
 use crate::{Clock, Fault};
 use fastrand::Rng;
+use proofmark_check::text::{all_of, bytes, plural};
 use proofmark_child::internal::lock;
 use std::any::Any;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::time::Duration;
 
 pub(crate) struct World<'a> {
     pub(crate) test: &'a Test,
@@ -33,6 +35,8 @@ pub(crate) struct World<'a> {
     /// Nanoseconds that have passed for all nodes together.
     pub(crate) time: u64,
     pub(crate) journal: &'a Journal,
+    /// The memory limit, once the process has exceeded it.
+    exceeded_limit: &'a OnceLock<u64>,
     /// The nodes that have crashed. They stay until the run ends, since a destructor may write to the storage.
     pub(crate) crashed: Vec<AnyNode>,
     pub(crate) seed: u64,
@@ -50,6 +54,8 @@ pub(crate) struct World<'a> {
 pub(crate) struct Setup {
     pub(crate) servers: usize,
     pub(crate) seed: u64,
+    /// The nanoseconds at which each node's clock starts.
+    pub(crate) clocks: [u64; MAX_NODES],
 }
 
 /// The part of a run that another thread can read if it hangs. It has a cache line of its own.
@@ -76,8 +82,6 @@ pub(crate) struct Counts {
     /// For each of [`Fault::ALL`], the number that have hit a message or a node.
     pub(crate) faults: [u64; Fault::ALL.len()],
     pub(crate) stops: u64,
-    /// Whether a member has not caught up after the last request.
-    pub(crate) lags: bool,
 }
 
 /// The state of a node's machine.
@@ -106,7 +110,13 @@ struct Host {
 
 impl<'a> World<'a> {
     /// Returns a world without nodes. It calls none of the user's closures.
-    pub(crate) fn new(test: &'a Test, setup: Setup, journal: &'a Journal, is_told: bool) -> Self {
+    pub(crate) fn new(
+        test: &'a Test,
+        setup: Setup,
+        journal: &'a Journal,
+        exceeded_limit: &'a OnceLock<u64>,
+        is_told: bool,
+    ) -> Self {
         let size = setup.servers + test.clients;
         let mut trace = journal.trace();
         trace.setup = setup;
@@ -131,6 +141,7 @@ impl<'a> World<'a> {
             counts: Counts::default(),
             time: 0,
             journal,
+            exceeded_limit,
             crashed: Vec::new(),
             hosts: Vec::new(),
             seed: setup.seed,
@@ -146,15 +157,22 @@ impl<'a> World<'a> {
             self.checkers.push((specification.new_checker)(&self.cluster, &self.test.log));
         }
 
+        let setup = self.journal.trace().setup;
+        let clocks = &setup.clocks[..self.cluster.size()];
+        if setup.has_offsets() {
+            let times = || Vec::from_iter(clocks.iter().map(|&nanos| format!("{:.1?}", Duration::from_nanos(nanos))));
+            self.cluster.story.result(|| format!("the clocks of the nodes start at {}", all_of(&times())));
+        }
+
         let mut rng = Rng::with_seed(self.seed);
-        for node in 0..self.cluster.size() {
+        for (node, &time) in clocks.iter().enumerate() {
             self.hosts.push(Host {
                 storage: (self.test.code.new_storage)(),
                 rng: Rng::with_seed(rng.u64(..)),
                 starts: 0,
                 is_stopped: false,
                 pending_crash: None,
-                clock: Clock::new(),
+                clock: Clock::new(time),
                 drift: if rng.bool() { self.test.max_drift.unwrap_or(0) } else { 0 },
                 next_timer: None,
                 last_timer: None,
@@ -214,6 +232,7 @@ impl<'a> World<'a> {
             }
             Event::Stop(node) => self.stop(node)?,
             Event::Restart(node) => self.restart(node)?,
+            Event::Recall(node) => self.recall(node)?,
             Event::Resume => self.resume()?,
         }
         Ok(())
@@ -245,6 +264,7 @@ impl<'a> World<'a> {
             }
             Event::Stop(node) => self.may_stop(node),
             Event::Restart(node) => !runs(node) && !self.hosts[node].is_stopped,
+            Event::Recall(node) => self.allows(Fault::Restart) && self.is_missed(node),
             Event::Wait | Event::Resume => true,
         }
     }
@@ -307,6 +327,7 @@ impl<'a> World<'a> {
 
     /// Fills the outbox, and judges the node.
     fn take_outputs(&mut self, node: usize) -> Checked {
+        self.check_memory()?;
         (self.test.code.outgoing)(self.cluster.erased(node), &mut self.outbox);
         self.read_deadline(node);
 
@@ -320,8 +341,37 @@ impl<'a> World<'a> {
         result
     }
 
+    fn check_memory(&self) -> Checked {
+        let Some(&limit) = self.exceeded_limit.get() else { return Ok(()) };
+        let messages = plural(self.links.in_flight, "message", "messages");
+        let detail = format!("it reached its `max_memory` of {} in a run with {messages} in flight", bytes(limit));
+        Err(Failure::new(FailureKind::Memory, "memory", detail))
+    }
+
     fn count(&mut self, fault: Fault) {
         self.counts.faults[fault as usize] += 1;
+    }
+}
+
+impl Setup {
+    /// Returns a setup in which all clocks start at zero.
+    pub(crate) fn new(servers: usize, seed: u64) -> Self {
+        Self { servers, seed, ..Self::default() }
+    }
+
+    /// Lets the clocks start at different times. Many are at an end of the range, where a bound is most likely to fail.
+    pub(crate) fn with_offsets(mut self, test: &Test) -> Self {
+        // The nodes' own seeds come from another sequence.
+        let mut rng = Rng::with_seed(self.seed.rotate_left(32));
+        let latest = test.max_offset.unwrap_or_else(|| test.longest_timeout * [1, 10, 1_000][rng.usize(..3)]);
+        for time in &mut self.clocks[..self.servers + test.clients] {
+            *time = [0, latest, rng.u64(..=latest)][rng.usize(..3)];
+        }
+        self
+    }
+
+    pub(crate) fn has_offsets(&self) -> bool {
+        self.clocks.iter().any(|&time| time > 0)
     }
 }
 

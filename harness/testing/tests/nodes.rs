@@ -5,11 +5,13 @@ mod catching_up;
 mod commitment;
 mod contract;
 pub(crate) mod files;
+mod gaps;
 mod lease;
 mod membership;
 mod mutex;
 mod paxos;
 mod pins;
+mod staying_down;
 mod verdicts;
 
 use proofmark_testing::nodes::{Coverage, Nodes};

@@ -15,7 +15,8 @@ use std::sync::Arc;
 /// A test has at most one of `replicated_log`, `consensus`, `atomic_commitment` and `lock`. The closures that read a node
 /// are called after its `outgoing`.
 impl<N: 'static, S> Nodes<N, S> {
-    /// Requires `agreement`, `validity` and `no lost decision`, and after the faults `progress` and `catching up`.
+    /// Requires `agreement`, `validity` and `no lost decision`, and after the faults `progress` and `catching up`. By
+    /// default, a minority of the nodes may [stay down](Self::tolerated_failures).
     ///
     /// - `propose` gets a new value: 1, 2 and so on. A node may ignore it, for example if it does not lead.
     /// - `decided` returns all values that the node has decided, in order, including those in a snapshot. Omit the
@@ -45,15 +46,22 @@ impl<N: 'static, S> Nodes<N, S> {
         self
     }
 
-    /// Requires `catching up` also after the last request: every member learns the whole log. Some protocols notice a
-    /// missing entry only at a later one. So without this, the test fails only with the gap `lagging-member`, which it
-    /// can [accept](Self::accept).
+    /// Requires `catching up` also after the last request: every member learns the whole log. This is the default.
     pub fn catches_up_without_requests(mut self) -> Self {
-        self.test.log.catches_up_without_requests = true;
+        self.test.log.catches_up_without_requests = Some(true);
+        self
+    }
+
+    /// Requires `catching up` only while proposals continue, for a protocol that notices a missing entry only at a
+    /// later one. In an idle cluster, a member may then lack decided values for ever.
+    pub fn needs_requests_to_catch_up(mut self) -> Self {
+        self.test.log.catches_up_without_requests = Some(false);
         self
     }
 
     /// Returns the nodes that must catch up with the log, if not all do. The node with the longest log is asked.
+    ///
+    /// The quorums are then unknown, so also state [which nodes may stay down](Self::may_stay_down).
     #[track_caller]
     pub fn members(mut self, members: impl Fn(&mut N) -> Vec<usize> + Send + Sync + 'static) -> Self {
         set_once(&mut self.test.log.members, "`members`", Arc::new(move |node| members(typed(node))));
@@ -88,6 +96,7 @@ impl<N: 'static, S> Nodes<N, S> {
     ///     |replica, _, value| replica.log.push(value),
     /// )
     /// .without([Fault::Restart, Fault::Reordering])
+    /// .tolerated_failures(|_| 0)
     /// .replicated_log(
     ///     |replica, value| {
     ///         if replica.start.id == 0 {
@@ -373,10 +382,11 @@ pub(super) fn validate(test: &Test) {
     assert!(count(Purpose::Leaders) <= 1, "a test can have only one `leaders`");
     assert!(count(Purpose::Reads) <= 1, "a test can have only one `reads`");
 
-    let has_log_option = test.log.is_at_most_once || test.log.catches_up_without_requests || test.log.members.is_some();
+    let has_log_option =
+        test.log.is_at_most_once || test.log.catches_up_without_requests.is_some() || test.log.members.is_some();
     assert!(
         test.has_log() || !(has_log_option || count(Purpose::Reads) > 0),
-        "`catches_up_without_requests`, `reads`, `members` and `at_most_once` need `replicated_log` or `consensus`"
+        "`reads`, `members`, `at_most_once` and the options for catching up need `replicated_log` or `consensus`"
     );
 
     // A pin refers to a call by its name.

@@ -3,8 +3,7 @@
 use crate::log::{Action, Bug, Endless, Log, Register};
 use crate::report::{fails, reports};
 use crate::stores::{Byte, Store, load, replace, sync, test_of};
-use crate::warnings::warns;
-use crate::{driver, with_bug, without_perform};
+use crate::{BEYOND_TORN_WRITES, OF_TIME, driver, with_bug, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Driver, Result};
@@ -75,17 +74,15 @@ fn a_torn_sector_is_the_label_only_if_the_failure_needs_it() {
 
 #[test]
 fn the_texts_of_a_report_accept_its_failures_and_no_others() {
-    warns("it accepted wrong data as the known failure", || {
-        let report = reports(with_three_bugs(2), &[]);
-        let texts = report.lines().filter_map(|line| line.strip_prefix("To accept it, add `.known_failure(\""));
-        let texts: Vec<_> = texts.map(|text| text.trim_end_matches("\")`.").replace("\\\"", "\"")).collect();
-        let [lost_write, missing_file, failed_open] = &texts[..] else { panic!("{report}") };
+    let report = reports(with_three_bugs(2), &[]);
+    let texts = report.lines().filter_map(|line| line.strip_prefix("To accept it, add `.known_failure(\""));
+    let texts: Vec<_> = texts.map(|text| text.trim_end_matches("\")`.").replace("\\\"", "\"")).collect();
+    let [lost_write, missing_file, failed_open] = &texts[..] else { panic!("{report}") };
 
-        let knowing_two = || with_three_bugs(2).known_failure(lost_write).known_failure(missing_file);
-        fails(knowing_two(), &["after a failed call and a crash", failed_open]);
-        let coverage = knowing_two().known_failure(failed_open).assert_ok().to_string();
-        assert!(coverage.contains(&format!("runs ended with the known failure {lost_write:?}")), "{coverage}");
-    });
+    let knowing_two = || with_three_bugs(2).known_failure(lost_write).known_failure(missing_file);
+    fails(knowing_two(), &["after a failed call and a crash", failed_open]);
+    let coverage = knowing_two().known_failure(failed_open).assert_ok().to_string();
+    assert!(coverage.contains(&format!("the known failure {lost_write:?}, which accepts wrong data")), "{coverage}");
 }
 
 #[test]
@@ -94,7 +91,7 @@ fn a_part_of_the_printed_cause_accepts_a_panic() {
         assert!(fs::read("/log").unwrap_or_default().len().is_multiple_of(2), "half a record");
         Ok(Log::open(None)?)
     });
-    let test = test.without([FaultKind::FailingDisk, FaultKind::FullDisk]).known_failure("record (groups.rs:#)");
+    let test = test.without(BEYOND_TORN_WRITES).known_failure("record (groups.rs:#)");
     let coverage = test.states_per_point(8).assert_ok().to_string();
     assert!(coverage.contains("ended with the known failure") && !coverage.contains(" 0 runs ended"), "{coverage}");
 }
@@ -115,10 +112,8 @@ fn a_bug_of_a_clean_restart_hides_no_missing_sync_and_no_ignored_error() {
 }
 
 #[test]
-fn a_known_bug_of_a_clean_restart_is_accepted_under_all_faults() {
-    warns("it accepted wrong data as the known failure", || {
-        assert!(forgets_3(None).known_failure(RESTART).all_faults().assert_ok().failed_calls > 0);
-    });
+fn a_known_bug_of_a_clean_restart_is_accepted_under_each_fault() {
+    assert!(forgets_3(None).known_failure(RESTART).assert_ok().failed_calls > 0);
 }
 
 #[test]
@@ -135,15 +130,16 @@ fn a_bug_of_a_clean_restart_hides_no_action_that_is_not_atomic() {
 
 #[test]
 fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
-    warns("it accepted wrong data as the known failure", || {
-        let driver = drive!(Endless)
-            .create(|_| Ok(Log::open(None)?))
-            .perform(|log, action, _| Ok(log.perform(action)?))
-            .agree(|log, model| model.equals("value", log.value, |value| *value))
-            .walk_steps(0);
-        let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
-        assert!(test.without([FaultKind::TornWrite, FaultKind::FullDisk]).assert_ok().failed_calls > 0);
-    });
+    let driver = drive!(Endless)
+        .create(|_| Ok(Log::open(None)?))
+        .perform(|log, action, _| Ok(log.perform(action)?))
+        .agree(|log, model| model.equals("value", log.value, |value| *value))
+        .walk_steps(0);
+    let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
+    assert!(
+        test.without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::DiscardingSync]).assert_ok().failed_calls
+            > 0
+    );
 }
 
 #[test]
@@ -203,7 +199,7 @@ fn a_missing_sync_is_labelled_so_whichever_pass_meets_it_first() {
     // With these seeds, a pass with more faults is the first to meet it.
     for seed in [0, 5] {
         let driver = without_sync_of_3(None).seed(seed).time_limit(Duration::from_secs(3_600));
-        let test = driver.reopen(|| Ok(Log::open(None)?)).all_faults().without([FaultKind::TornWrite]);
+        let test = driver.reopen(|| Ok(Log::open(None)?)).without([FaultKind::TornWrite]);
         fails(test, &["diverges: after a crash, ", "shows it is a power loss on ext4.", "finished write to log"]);
     }
 }
@@ -272,7 +268,8 @@ fn with_three_bugs(threads: usize) -> CrashTest<Register, Log> {
         .threads(threads)
         .reopen(move || Ok(fs::metadata("/log").and_then(|_| Log::open(bug))?))
         .stop_after_errors()
-        .without([FaultKind::TornWrite, FaultKind::FullDisk])
+        .without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::DiscardingSync])
+        .without(OF_TIME)
 }
 
 /// Returns the test of a log that recovers 0 in place of 3.

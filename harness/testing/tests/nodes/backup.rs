@@ -40,6 +40,7 @@ fn a_crash_runs_no_destructor() {
 fn only_members_must_catch_up() {
     let skipping = || log(Some(Bug::SkipsFirstBackup));
     violates(skipping(), "catching up");
+    violates(skipping().needs_requests_to_catch_up(), "catching up");
     passes(skipping().members(|_| vec![0, 2]));
     is_incomplete(skipping().members(|_| Vec::new()), "`members` returns []");
 }
@@ -74,6 +75,11 @@ pub(super) enum Bug {
 }
 
 pub(super) fn log(bug: Option<Bug>) -> Nodes<Node, Disk> {
+    log_with_defaults(bug).tolerated_failures(|_| 0)
+}
+
+/// Returns a test that does not say that the log needs its primary.
+pub(super) fn log_with_defaults(bug: Option<Bug>) -> Nodes<Node, Disk> {
     replicas(bug).replicated_log(Node::propose, |node| node.log.clone())
 }
 
