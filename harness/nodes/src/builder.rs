@@ -23,7 +23,8 @@ use std::time::Duration;
 /// [The overview](crate) has a first example. [`lock`](Self::lock) has one with clients, deadlines and clock drift, and
 /// [`eventually`](Self::eventually) one with rules of your own.
 ///
-/// The closures must be deterministic, and must not share state between nodes. A panic in one fails the test.
+/// The closures must be deterministic, and must not share state between nodes. A panic in one fails the test,
+/// even if the code catches it.
 ///
 /// Methods that take a name, `may_crash`, `model`, `pin_file`, `known_failure` and `without` add to their earlier calls. The
 /// other methods that take a closure panic if they are called twice.
@@ -91,6 +92,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             pins: Vec::new(),
             known_failures: Vec::new(),
             accepted: Accepted::default(),
+            accepted_panics: Vec::new(),
         };
         Self { test, types: PhantomData }
     }
@@ -313,6 +315,13 @@ impl<N, S> Nodes<N, S> {
     /// fails, and prints the call that accepts it.
     pub fn accept<'a>(mut self, gaps: impl IntoIterator<Item = &'a str>) -> Self {
         self.test.accepted.extend(gaps);
+        self
+    }
+
+    /// Lets the code catch the panics whose message or place contains this text. A panic that unwinds out of a closure
+    /// still fails the test.
+    pub fn accept_panic(mut self, text: &str) -> Self {
+        self.test.accepted_panics.push(text.to_owned());
         self
     }
 

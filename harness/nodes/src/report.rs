@@ -8,6 +8,7 @@ use crate::test::Test;
 use crate::{Fault, pin};
 use proofmark_check::text::{abridge, count, plural};
 use proofmark_child::internal::repeat;
+use proofmark_engine::internal::link::Catcher;
 use proofmark_engine::internal::steps::{plain, plain_lines};
 use std::io::{self, Write as _};
 use std::ops::Range;
@@ -26,6 +27,9 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     let mut lines = Vec::new();
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
+    }
+    if failed.failure.detail.starts_with(Catcher::CAUGHT) {
+        lines.push(CAUGHT_PANIC.to_owned());
     }
     if failed.counts.stops > 0 && !test.states_failures() {
         lines.push(MINORITY_DOWN.to_owned());
@@ -132,6 +136,8 @@ const LINES_OF_RECOVERY: usize = 24;
 
 const NO_STORAGE: &str = "The nodes have no storage, so a restart loses all their state. If the protocol does not \
     tolerate that, add `.without([Fault::Restart])`.";
+const CAUGHT_PANIC: &str =
+    "If the code is meant to handle this panic, add `.accept_panic(TEXT)` with a part of its message or file.";
 const MINORITY_DOWN: &str = "By default, any minority of the nodes may stay down. If the protocol needs all of them, \
     add `.tolerated_failures(|_| 0)`. If it needs certain ones, such as a fixed primary, use `may_stay_down`.";
 const LAG_WHEN_IDLE: &str = "Every member must learn the whole log without a further proposal. If the protocol does \

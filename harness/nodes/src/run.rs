@@ -86,7 +86,8 @@ pub(crate) struct Description {
 impl Context {
     pub(crate) fn new(test: Test) -> Arc<Self> {
         let memory_limit = pool::memory_limit(MemoryLimit::new(test.max_memory));
-        Arc::new(Self { catcher: Catcher::install(), memory_limit, exceeded_limit: OnceLock::new(), test })
+        let catcher = Catcher::install(test.accepted_panics.clone());
+        Arc::new(Self { catcher, memory_limit, exceeded_limit: OnceLock::new(), test })
     }
 
     /// Performs runs, and returns those up to the first failure that is not known. None starts after the deadline.

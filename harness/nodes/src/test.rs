@@ -60,6 +60,7 @@ pub(crate) struct Test {
     pub(crate) pins: Vec<PathBuf>,
     pub(crate) known_failures: Vec<String>,
     pub(crate) accepted: Accepted,
+    pub(crate) accepted_panics: Vec<String>,
 }
 
 /// The closures of [`Nodes`](crate::Nodes) that operate a node.

@@ -119,8 +119,8 @@
 //! A test of threads names the kind of its failure instead, such as `is not linearizable`.
 //!
 //! A pass returns its counts, and `cargo test -- --nocapture` shows them. They include *reservations*, which say what
-//! was not tested. If a promise was not checked, `check!`, `drive!` and `Nodes` fail, and print the call of `accept`
-//! that names this *gap*. The other tools print a warning, even without that option.
+//! was not tested. If a promise was not checked, the test fails, and prints the call of `accept` that names this *gap*.
+//! A simulation prints a warning instead, even without that option.
 //!
 //! # Failures and pins
 //! A failure is saved in `.proofmark/counterexamples` in your package. Git ignores the files there. Three lines of the

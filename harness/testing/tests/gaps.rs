@@ -4,6 +4,7 @@ use crate::graph::Graph;
 use crate::models::failure;
 use proofmark_engine::internal::gaps::KINDS;
 use proofmark_testing::{Config, check, checker};
+use std::collections::BTreeSet;
 
 /// Returns a server that refuses a request or serves it. The state is a clock, until the request is served in 1.
 fn server(successors: fn(u32) -> Vec<u32>) -> Graph {
@@ -51,14 +52,26 @@ fn a_violation_cannot_be_accepted() {
 }
 
 #[test]
-fn the_manual_lists_each_kind_with_its_verdict() {
-    let (_, section) = include_str!("../../../docs/reference/verdicts.md").split_once("\n## Gaps\n").unwrap();
+fn the_manual_lists_each_kind_with_its_tools_and_its_verdict() {
+    let (_, section) = include_str!("../../../docs/reference/verdicts.md")
+        .split_once(
+            "
+## Gaps
+",
+        )
+        .unwrap();
     let rows = section.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with("| `"));
-    let listed: Vec<_> = rows
-        .map(|row| {
-            let cells: Vec<_> = row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect();
-            (cells[1].split(':').next().unwrap(), cells[3])
-        })
-        .collect();
-    assert_eq!(listed, KINDS.iter().map(|kind| (kind.name, kind.verdict.name())).collect::<Vec<_>>());
+    let rows: Vec<Vec<_>> =
+        rows.map(|row| row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect()).collect();
+    for (tool, kinds) in [
+        ("drive!", KINDS),
+        ("Nodes", proofmark_testing::nodes::internal::KINDS),
+        ("Threads", proofmark_testing::threads::internal::KINDS),
+        #[cfg(feature = "crash-points")]
+        ("crash points", proofmark_testing::crash_points::internal::KINDS),
+    ] {
+        let of_tool = rows.iter().filter(|cells| cells[2].contains(tool));
+        let listed: BTreeSet<_> = of_tool.map(|cells| (cells[1].split(':').next().unwrap(), cells[3])).collect();
+        assert_eq!(listed, kinds.iter().map(|kind| (kind.name, kind.verdict.name())).collect(), "{tool}");
+    }
 }

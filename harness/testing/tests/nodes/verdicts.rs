@@ -80,6 +80,16 @@ fn a_panic_in_any_closure_is_a_failure() {
 }
 
 #[test]
+fn a_panic_that_the_code_catches_is_a_failure_unless_it_is_accepted() {
+    let catching = || log(None).call("catch", |_, _| drop(std::panic::catch_unwind(|| panic!("planted"))));
+    let report = violates(catching().accept_panic("another"), "no panic");
+    assert!(report.lines().next().unwrap().contains("the code has caught this panic: planted"), "{report}");
+    assert!(report.contains("add `.accept_panic(TEXT)`"), "{report}");
+    passes(catching().accept_panic("planted"));
+    violates(log(None).call("unwind", |_, _| panic!("planted")).accept_panic("planted"), "no panic");
+}
+
+#[test]
 fn a_hang_is_a_failure_even_if_it_is_known() {
     let hanging = log(None).call("hang", |_, _| {
         loop {

@@ -11,10 +11,14 @@ pub struct Catcher {
 }
 
 impl Catcher {
-    /// Installs the panic hook.
-    pub fn install() -> Self {
+    /// The start of the text of a panic that the code has caught.
+    pub const CAUGHT: &str = "the code has caught this panic: ";
+
+    /// Installs the panic hook. The code may catch the panics whose message or place contains one of these texts.
+    pub fn install(accepted: Vec<String>) -> Self {
         panics::install_hook();
         let mut policy = Policy::default();
+        policy.accepted = accepted;
         policy.aborts = cfg!(panic = "abort");
         Self { policy }
     }
@@ -22,8 +26,11 @@ impl Catcher {
     /// Performs a run. It calls `report` if the code is about to end the process.
     ///
     /// # Errors
-    /// If the run panics. The text has the message, and then its place in parentheses.
+    /// If the run panics, or catches a panic that is not accepted. The text has the message, and then its place in
+    /// parentheses. In the second case, it begins with [`Self::CAUGHT`].
     pub fn run<T>(&self, report: Arc<dyn Fn(Fatal) + Send + Sync>, run: impl FnOnce() -> T) -> Result<T, String> {
-        panics::record(&Inbox::new(&self.policy, false, Some(report)), run)
+        let inbox = Inbox::new(&self.policy, false, Some(report));
+        let result = panics::record(&inbox, run)?;
+        inbox.first_unaccepted().map_or(Ok(result), |text| Err(format!("{}{text}", Self::CAUGHT)))
     }
 }

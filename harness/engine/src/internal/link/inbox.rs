@@ -188,6 +188,11 @@ impl Inbox {
         Some(Cause::Panic(format!("the code has caught this panic: {text}\n{ADVICE}{backtrace}")))
     }
 
+    /// Returns the text of the first panic that is not accepted.
+    pub(super) fn first_unaccepted(&self) -> Option<String> {
+        self.panics().iter().find(|panic| !self.policy.accepts(&panic.text)).map(|panic| panic.text.clone())
+    }
+
     /// Returns whether a task or a thread has failed the run, whatever the current call returns.
     pub(super) fn has_failed(&self) -> bool {
         self.panics().iter().any(|panic| panic.origin != Origin::Call && self.policy.is_fatal(panic))
