@@ -13,8 +13,11 @@ pub use proofmark_text::{parse_duration, parse_positive_duration};
 /// If it is malformed or ambiguous, or less than 1 kB.
 pub fn parse_size(text: &str, ambiguous_up_to: u64) -> Result<u64, InputError> {
     let text = text.trim();
-    let malformed = |_| InputError::new("write a number with a unit, such as 512M or 4GiB, or a number of bytes");
-    let problem = match text.parse::<ByteSize>().map_err(malformed)?.as_u64() {
+    let is_bare_fraction = text.contains('.') && !text.ends_with(char::is_alphabetic);
+    let Some(size) = text.parse::<ByteSize>().ok().filter(|_| !is_bare_fraction) else {
+        return Err(InputError::new("write a number with a unit, such as 512M or 4GiB, or a number of bytes"));
+    };
+    let problem = match size.as_u64() {
         0 => "a size of 0 can hold nothing, and does not mean no limit; write a size such as 512MiB".to_owned(),
         bytes if bytes <= ambiguous_up_to && text.parse::<u64>().is_ok() => {
             format!("without a unit, this would mean only {bytes} bytes; add the unit, such as {bytes}MiB")
