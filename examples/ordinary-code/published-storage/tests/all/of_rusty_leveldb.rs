@@ -1,4 +1,4 @@
-use crate::{UNNEEDED, assert_finds};
+use crate::assert_finds;
 use proofmark_testing::ready::Map;
 use rusty_leveldb::{DB, Options};
 
@@ -13,5 +13,5 @@ fn flushed_data_is_lost() {
         .flush(|database| Ok(database.flush()?))
         .reopen(open)
         .skip_creation();
-    assert_finds(|| test.without(UNNEEDED).assert_ok(), &["`get` disagrees with the model after the loss of", "Flush"]);
+    assert_finds(|| test.assert_ok(), &["`get` disagrees with the model after the loss of", "Flush"]);
 }
