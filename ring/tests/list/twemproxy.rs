@@ -67,6 +67,7 @@ fn malformed_pools_are_refused() {
 #[test]
 fn aliases_and_nesting_are_not_expanded() {
     let doubling = (0..100).map(|n| format!("a{}: &a{0} [*a{n}, *a{n}]", n + 1)).collect::<Vec<_>>().join("\n");
-    let text = format!("a0: &a0 x\n{doubling}\ndeep:\n{}x\npool:\n  servers: [a:1:1]", "- ".repeat(20_000));
-    assert_eq!(read(&text).0, "a:1 1");
+    let text = |depth| format!("a0: &a0 x\n{doubling}\ndeep:\n{}x\npool:\n  servers: [a:1:1]", "- ".repeat(depth));
+    assert_eq!(read(&text(100)).0, "a:1 1");
+    assert_refused(&text(20_000), 103, "recursion limit");
 }
