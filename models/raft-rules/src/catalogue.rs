@@ -123,11 +123,11 @@ const BOUNDS: &[BoundRow] = &[
         .about("three servers in two terms"),
     BoundRow::new("change")
         .set("terms=1 entries=2 changes=true")
-        .counts(Counts { generated: 1_780_812, distinct: 110_585, depth: 28 })
+        .counts(Counts { generated: 2_876_642, distinct: 178_495, depth: 28 })
         .about("the voters change"),
     BoundRow::new("change-at-once")
         .set("entries=2 changes=true at-once=true")
-        .counts(Counts { generated: 2_262_158, distinct: 146_005, depth: 30 })
+        .counts(Counts { generated: 2_646_266, distinct: 172_693, depth: 32 })
         .about("the voters change as soon as a configuration is appended"),
     BoundRow::new("figure-8")
         .set("terms=4 candidates=2")
