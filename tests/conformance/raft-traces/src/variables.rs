@@ -110,7 +110,7 @@ impl Variables {
                 "log" => read.log = Some(log(value, names).ok_or_else(|| wrong("a list such as [[1,5],[3,9]]"))?),
                 "voters" => read.voters = Some(voters().ok_or_else(|| wrong("one or two lists of nodes"))?),
                 "latest_voters" => {
-                    read.latest_voters = Some(voters().ok_or_else(|| wrong("one or two lists of nodes"))?)
+                    read.latest_voters = Some(voters().ok_or_else(|| wrong("one or two lists of nodes"))?);
                 }
                 "digest" => read.digest = Some(value.clone()),
                 _ => return Err(format!("no variable is named `{name}`; available: {}", KNOWN.join(", "))),
