@@ -92,6 +92,7 @@ skip_deep_checks() {
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the newest dependencies; \`.ci/deep newest\` tests them"
     skip "the examples of the latest release; \`.ci/deep released_examples\` runs them against today's code"
+    skip "measuring coverage, which needs the compiler's own version of LLVM; \`.ci/deep unreached\` tests it"
     skip "the code for macOS; \`.ci/deep macos\` type-checks it"
     skip "larger bounds, more seeds, unreached code and the installation; the other jobs of .ci/deep check them"
 }

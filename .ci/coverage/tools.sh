@@ -4,16 +4,17 @@
 # Puts jq and LLVM's tools on the path. Those must have the major version of rustc's LLVM, to read its profiles.
 install_coverage_tools() {
     local major
+    install_jq
     major=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
-    PATH="$(dirname "$(rustc --print target-libdir)")/bin:$tools/llvm/bin:$PATH"
-    if [[ $(llvm-cov --version 2>/dev/null) == *"LLVM version $major."* ]] && command -v jq >/dev/null; then
-        return
-    elif command -v micromamba >/dev/null; then
-        micromamba create -y -q -p "$tools/llvm" -c conda-forge "llvm-tools=$major" jq
-    else
-        rustup component add llvm-tools
-    fi
+    PATH="$(dirname "$(rustc --print target-libdir)")/bin:$PATH"
+    [[ $(llvm-cov --version 2>/dev/null) == *"LLVM version $major."* ]] || rustup component add llvm-tools
     hash -r
+}
+
+install_jq() {
+    PATH="$PATH:$tools/jq/bin"
+    command -v jq >/dev/null || ! command -v micromamba >/dev/null ||
+        micromamba create -y -q -p "$tools/jq" -c conda-forge jq
     command -v jq >/dev/null || { echo "error: jq is missing; install it with your package manager" >&2 && exit 1; }
 }
 
