@@ -41,7 +41,8 @@ pub(super) fn identify(path: &Path) -> io::Result<FileId> {
         // If the layers are on several file systems, directories get new numbers at each mount.
         Ok(magic::OVERLAY) if metadata.is_dir() => FileId { inode: 0, ..identity },
         Ok(magic::EXT4 | magic::XFS | magic::F2FS | magic::ZFS | magic::TMPFS | magic::OVERLAY) => identity,
-        _ => FileId::default(),
+        Ok(_) | Err(rustix::io::Errno::NOSYS) => FileId::default(),
+        Err(error) => return Err(error.into()),
     })
 }
 
