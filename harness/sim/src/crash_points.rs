@@ -105,7 +105,7 @@ pub use coverage::Coverage;
 /// Items for our own crates.
 #[doc(hidden)]
 pub mod internal {
-    pub use super::gaps::KINDS;
+    pub use crate::crash_points::gaps::KINDS;
 }
 
 use faults::{Faults, KINDS};
