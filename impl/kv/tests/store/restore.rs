@@ -89,6 +89,8 @@ async fn restores_keep_the_lineage_and_a_cluster_that_is_founded_again_has_anoth
 
         original.node(1).stop().await;
         *original.node(1) = Node::start(original.nodes[&1].options.clone(), SimulatedDisk::new(1));
+        // The session of the first client has ended with the data, so the outcome of its next write may be unknown.
+        original.client = Client::new([original.nodes[&1].address()], patient());
         let twin = issuer(&original).await;
         assert!(twin.cluster == first.cluster && twin.lineage != first.lineage, "{kind:?}: {twin} after {first}");
     })
