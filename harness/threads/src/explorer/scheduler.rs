@@ -124,7 +124,7 @@ impl Explorer for Scheduler {
     }
 
     fn take_trace(&self) -> Trace {
-        turns::take_recorder().map(trace::Recorder::into_trace).unwrap_or_default()
+        turns::take_recorder().map_or_default(trace::Recorder::into_trace)
     }
 
     fn take_schedules(&self) -> Vec<Schedule> {

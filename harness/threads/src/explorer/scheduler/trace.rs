@@ -290,8 +290,8 @@ impl<'a> Place<'a> {
     }
 
     fn long(&self) -> String {
-        let inner = self.callee.map(|callee| format!("`{}` in ", callee.name())).unwrap_or_default();
-        let outer = self.caller.map(|caller| format!("\n      called by {}", caller.describe())).unwrap_or_default();
+        let inner = self.callee.map_or_default(|callee| format!("`{}` in ", callee.name()));
+        let outer = self.caller.map_or_default(|caller| format!("\n      called by {}", caller.describe()));
         format!("{inner}{}{outer}", self.frame.describe())
     }
 }

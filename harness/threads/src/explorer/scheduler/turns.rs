@@ -484,6 +484,7 @@ const MAX_LEAP_BITS: u32 = 20;
 /// A longer wait would take the clock beyond the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(1 << 40);
 const MONOTONIC_START: Duration = Duration::from_secs(100_000_000);
+#[expect(clippy::duration_suboptimal_units, reason = "Unix time is given in seconds")]
 const WALL_CLOCK_START: Duration = Duration::from_secs(1_800_000_000);
 
 const TOO_LONG: &str = "an interleaving is longer than `max_branches`, although every thread got its turns. This is a \
