@@ -186,7 +186,10 @@ test("software draws the points on request, and a click on one goes to its state
   await tab(page, "graph");
   await page.getByRole("button", { name: "points" }).click();
   await expect(page.getByText(/the states are shown as clusters/)).toBeVisible();
-  test.skip(await page.getByText("has no WebGL 2").isVisible(), "not tested: this browser has no WebGL 2");
+  const lacksWebGl = await page.getByText("has no WebGL 2").isVisible();
+  const missing = "not tested: this browser has no WebGL 2";
+  if (lacksWebGl && process.env["CI"]) throw new Error(missing);
+  test.skip(lacksWebGl, missing);
   await page.getByRole("button", { name: /show points/ }).click();
   await expect(page.getByText(/drawn in \d+ ms/)).toBeVisible();
   await page.getByRole("img", { name: /every state as a point/ }).click();
