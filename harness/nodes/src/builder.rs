@@ -214,8 +214,8 @@ impl<N: 'static, S> Nodes<N, S> {
     }
 
     /// Lets a node stay down while this returns true for all nodes and its number, and requires progress of the others.
-    /// That node is `None`, like any other that is down. This replaces the default of a minority, but a stated number
-    /// of [`tolerated_failures`](Self::tolerated_failures) also holds. One node always remains, and one client.
+    /// The closure sees that node as `None`, like any other that is down. It replaces the default of a minority, but a
+    /// number of [`tolerated_failures`](Self::tolerated_failures) also holds. One node and one client always remain.
     ///
     /// The answer may change, as when a removed member is added again. If the others are stuck after the faults, the
     /// closure is asked again, and a node that may no longer stay down restarts. If [`Fault::Restart`] is excluded,

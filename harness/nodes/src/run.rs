@@ -25,7 +25,7 @@ pub(crate) struct Context {
     pub(crate) test: Test,
     catcher: Catcher,
     memory_limit: MemoryLimit,
-    /// That limit, once the process has exceeded it. Each run then ends at its next input.
+    /// The memory limit, once the process has exceeded it. Each run then ends at its next input.
     exceeded_limit: OnceLock<u64>,
 }
 

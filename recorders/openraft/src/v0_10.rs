@@ -23,7 +23,7 @@ use std::fmt::Display;
 
 /// Types of openraft with its default membership, whose quorums are majorities. The rules of Raft know no others.
 ///
-/// It is implemented for all such types.
+/// A blanket implementation covers all such configurations.
 pub trait Majorities: RaftTypeConfig<Membership = Membership<NodeIdOf<Self>, NodeOf<Self>>> {}
 
 impl<C: RaftTypeConfig<Membership = Membership<NodeIdOf<C>, NodeOf<C>>>> Majorities for C {}

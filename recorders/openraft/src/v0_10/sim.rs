@@ -27,7 +27,7 @@ pub type NodeOf<S> = Raft<<S as System>::Config, <S as System>::Machine>;
 /// Types of openraft that a simulation can run: node IDs and terms are `u64`, and memberships and their changes are
 /// openraft's defaults.
 ///
-/// It is implemented for all such types.
+/// A blanket implementation covers all such configurations.
 pub trait Simulated:
     Majorities<NodeId = u64, Node: Default, Term = u64, Entry: Clone, MembershipEdit = Changes<Self>>
 {
