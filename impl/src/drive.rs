@@ -102,6 +102,8 @@ pub(crate) use handle::{Gate, Gates};
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
 pub(crate) use roles::RoleUse;
+#[cfg(feature = "kv")]
+pub(crate) use storage::SideValue;
 pub use storage::{ClusterId, Identity, Storage};
 pub use tcp::{Tcp, TcpOptions};
 pub use tls::Tls;

@@ -11,7 +11,7 @@ use std::path::Path;
 
 pub(crate) async fn member(client: &Client, command: Member, format: Format) -> Result {
     match command {
-        Member::List => status::list_members(client, format).await,
+        Member::List => status::run(client, false, format).await,
         Member::Add { id, address, learner } => {
             let members = client.member_list().await?.members;
             client.member_add(id, &address, learner).await?;

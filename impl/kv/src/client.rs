@@ -29,7 +29,7 @@ pub(crate) async fn run(Kv { command, connection }: Kv) -> Result {
             txn(&client, TxnRequest { compare, success, failure }, format).await
         }
         Command::Lease(command) => lease(&client, command, format).await,
-        Command::Status { shards } => status::run(&client, &connection, shards).await,
+        Command::Status { shards } => status::run(&client, shards, format).await,
         Command::Member(command) => admin::member(&client, command, format).await,
         Command::MoveLeader { id } => admin::move_leader(&client, id, format).await,
         Command::Snapshot(command) => admin::snapshot(&client, command, format).await,

@@ -21,6 +21,8 @@ use crate::{Exit, Failure, Result, note};
 use confinement::Confinement;
 use job::{End, Job};
 use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTIN, SIGTTOU};
+use proofmark_impl::drive::Refusal;
+use proofmark_impl::kv::ClientError;
 use proofmark_impl::locks::client::{Client, Error, Guard, Issuer, LockOptions, Mode, Options, Status};
 use proofmark_impl::locks::service::check_data;
 use proofmark_impl::replicated::Bytes;
@@ -224,7 +226,7 @@ fn exit_like(end: End) -> ExitCode {
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let exit = match error {
-            Error::Invalid(_) => Exit::Usage,
+            Error::Invalid(_) | Error::Cluster(ClientError::Refused(Refusal::Invalid(_))) => Exit::Usage,
             Error::Taken => Exit::Taken,
             Error::SessionLost => Exit::Lost,
             _ => Exit::NoCluster,

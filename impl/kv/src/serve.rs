@@ -80,7 +80,7 @@ pub(crate) struct Serve {
     /// Address to listen on (default: this node's in --peers)
     #[arg(long, value_name = "IP:PORT", value_parser = ip_and_port)]
     listen: Option<SocketAddr>,
-    /// Allow listening without TLS at an address that other machines can reach; anyone there controls the cluster
+    /// Allow running without TLS beyond loopback, or after having had it; anyone who can connect controls the cluster
     #[arg(long)]
     insecure: bool,
     /// With --init: join this cluster, after `kv member add`
@@ -98,9 +98,9 @@ pub(crate) struct Serve {
     /// Accepted as in etcd; a restore always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
-    /// Grant no lock for this long after the start of a restored cluster; give the old holders' longest lease
-    #[arg(long, value_name = "DUR", default_value = "10s", value_parser = parse_duration)]
-    restore_lock_delay: Duration,
+    /// Grant no lock for this long after a restore; give the old holders' longest lease (default: as before, or 10s)
+    #[arg(long, value_name = "DUR", value_parser = parse_duration)]
+    restore_lock_delay: Option<Duration>,
     /// Shortest time without a leader before an election
     #[arg(long, value_name = "DUR", default_value = "1s", value_parser = parse_duration)]
     election_timeout: Duration,

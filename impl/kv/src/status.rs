@@ -2,7 +2,6 @@
 
 mod shards;
 
-use crate::args::Connection;
 use crate::certificates::{date, warning};
 use crate::output::{Format, escape};
 use crate::{Exit, Failure, Result, note, usage};
@@ -28,39 +27,9 @@ struct Survey {
     shards: Option<Shards>,
 }
 
-/// Runs `kv status`, which also compares the endpoints.
-pub(crate) async fn run(client: &Client, connection: &Connection, lists_shards: bool) -> Result {
+/// Runs `kv status` or `kv member list`, and fails unless the cluster is healthy.
+pub(crate) async fn run(client: &Client, lists_shards: bool, format: Format) -> Result {
     let survey = Survey::take(client).await?;
-    print(client, &survey, lists_shards, connection.format).await?;
-    check_endpoints(client, &survey, connection).await
-}
-
-/// Runs `kv member list`.
-pub(crate) async fn list_members(client: &Client, format: Format) -> Result {
-    print(client, &Survey::take(client).await?, false, format).await
-}
-
-/// Fails if an endpoint belongs to another cluster. A new client would use that one while the others are down.
-async fn check_endpoints(client: &Client, survey: &Survey, connection: &Connection) -> Result {
-    let members = survey.reachable();
-    let endpoints: Vec<_> = connection.endpoints().collect();
-    for &endpoint in &endpoints {
-        if endpoints.len() == 1 || members.values().any(|address| address == endpoint) {
-            continue;
-        }
-        let other = Client::new([endpoint], connection.options()?);
-        // The handshake names the cluster, whether or not the node answers the request.
-        let _ = tokio::time::timeout(ENDPOINT_PATIENCE, other.status()).await;
-        if let Some(cluster) = other.cluster_id().filter(|&cluster| Some(cluster) != client.cluster_id()) {
-            let problem = format!("the endpoint {endpoint} belongs to another cluster, {cluster}");
-            return Err(Failure(Exit::No, format!("{problem}; give every client the endpoints of only one cluster")));
-        }
-    }
-    Ok(())
-}
-
-/// Prints the survey, and fails unless the cluster is healthy.
-async fn print(client: &Client, survey: &Survey, lists_shards: bool, format: Format) -> Result {
     if lists_shards && survey.shards.is_none() {
         return Err(usage("this store has no shards; remove --shards"));
     }
@@ -257,8 +226,6 @@ fn loss(leader: &StatusResponse, member: &StatusResponse) -> Option<String> {
 }
 
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time to wait for an endpoint that is not among the members that have answered.
-const ENDPOINT_PATIENCE: Duration = Duration::from_secs(2);
 
 #[cfg(test)]
 mod tests {

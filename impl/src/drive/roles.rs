@@ -43,14 +43,6 @@ struct RolesFile {
     needs_roles: bool,
 }
 
-/// Records the roles with which a new directory is prepared.
-pub(super) fn prepare(wal: &Wal, own: RoleUse) -> Result<(), wal::Error> {
-    if own != RoleUse::Given {
-        return Ok(());
-    }
-    wal.side_writer(SideFile::Roles).write(&[true.into()]).expect("the log is open")
-}
-
 impl RolesGuard {
     /// Returns whether a directory needs roles. Fails if it does, and the node has none.
     pub(super) fn check(storage: &Storage, own: RoleUse) -> Result<bool, Error> {

@@ -1,7 +1,7 @@
 //! The contents of a data directory.
 
 use super::wire::{decode, encode};
-use super::{Error, RoleUse, UNNAMED_PROTOCOL, roles, rollback};
+use super::{Error, UNNAMED_PROTOCOL, rollback};
 use crate::wal::{self, Acceptance, SideFile, SnapshotWriter, Verified, Wal};
 use proofmark_core::{NodeId, Part};
 use proofmark_protocols::internal::cause;
@@ -25,6 +25,14 @@ pub struct Storage {
     /// The log, unless the storage is volatile. Its frames stay on the disk until they are decoded.
     log: Option<Verified>,
     pub(super) sizes: Sizes,
+    /// The settings that replace the stored ones when the log is repaired.
+    new_settings: Option<SideValue>,
+}
+
+/// The encoded contents of a file beside the log.
+pub(crate) struct SideValue {
+    file: SideFile,
+    data: Vec<u8>,
 }
 
 /// The owner of a data directory. It never changes.
@@ -76,16 +84,16 @@ impl Storage {
         identity: &Identity,
         records: &[R],
     ) -> Result<(), Error> {
-        Self::create_with_roles(directory, options, identity, records, RoleUse::Absent)
+        Self::create_with(directory, options, identity, records, &[])
     }
 
-    /// Does the same as [`Self::create`] for a node that may have roles, which each start then needs.
-    pub(crate) fn create_with_roles<R: Part>(
+    /// Does the same as [`Self::create`], and writes these files before the directory is complete.
+    pub(crate) fn create_with<R: Part>(
         directory: &Path,
         options: wal::Options,
         identity: &Identity,
         records: &[R],
-        roles: RoleUse,
+        side_files: &[SideValue],
     ) -> Result<(), Error> {
         Self::check_unused(directory, &options)?;
         let mut has_frames = false;
@@ -97,8 +105,10 @@ impl Storage {
         log.check_original()?;
         let mut wal = log.repair()?;
         // If only the log was lost, the directory must not keep the ID under which peers know its votes.
-        wal.remove_peers()?;
-        roles::prepare(&wal, roles)?;
+        wal.remove_side_files(&[SideFile::Peers, SideFile::Progress, SideFile::Settings])?;
+        for SideValue { file, data } in side_files {
+            wal.side_writer(*file).write(data).expect("the log is open")?;
+        }
         write_checkpoint(wal.begin_snapshot()?, identity, records)?;
         Ok(())
     }
@@ -133,7 +143,8 @@ impl Storage {
         let sizes = Sizes { checkpoint: checkpoint.len() as u64, frames };
         let (identity, records) = decode_header(&checkpoint).map_err(refuse)?;
         checkpoint.drain(..checkpoint.len() - records.len());
-        Ok(Self { identity, directory: directory.to_owned(), checkpoint: Some(checkpoint), log: Some(log), sizes })
+        let directory = directory.to_owned();
+        Ok(Self { identity, directory, checkpoint: Some(checkpoint), log: Some(log), sizes, new_settings: None })
     }
 
     /// Fails if the files are a copy.
@@ -181,7 +192,8 @@ impl Storage {
     /// checkpoints, so the service must compact its own log.
     pub fn volatile(node: NodeId) -> Self {
         let identity = Identity { node, ..Identity::default() };
-        Self { identity, directory: PathBuf::new(), checkpoint: None, log: None, sizes: Sizes::default() }
+        let sizes = Sizes::default();
+        Self { identity, directory: PathBuf::new(), checkpoint: None, log: None, sizes, new_settings: None }
     }
 
     /// Returns its owner.
@@ -233,6 +245,18 @@ impl Storage {
         Ok(self.read_side_file(SideFile::Roles)?.unwrap_or(false))
     }
 
+    /// Returns the settings that the service has stored.
+    #[cfg(feature = "kv")]
+    pub(crate) fn settings<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
+        self.read_side_file(SideFile::Settings)
+    }
+
+    /// Has the recovery store other settings after its checks, unless the disk is full.
+    #[cfg(feature = "kv")]
+    pub(crate) fn replace_settings(&mut self, settings: &impl Serialize) {
+        self.new_settings = Some(SideValue::new(SideFile::Settings, settings));
+    }
+
     pub(super) fn is_volatile(&self) -> bool {
         self.log.is_none()
     }
@@ -243,7 +267,11 @@ impl Storage {
         if log.torn_bytes > 0 {
             tracing::warn!(bytes = log.torn_bytes, "discarded an incomplete write at the end of the log");
         }
-        Ok(Some(log.repair()?))
+        let wal = log.repair()?;
+        if let Some(SideValue { file, data }) = self.new_settings.take() {
+            wal.side_writer(file).write_if_possible(&data)?;
+        }
+        Ok(Some(wal))
     }
 
     fn decode<T: DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, Error> {
@@ -252,6 +280,15 @@ impl Storage {
 
     fn foreign(&self, error: &io::Error) -> Error {
         Error::Format { directory: self.directory.clone(), problem: format!("the log is of another service: {error}") }
+    }
+}
+
+#[cfg(feature = "kv")]
+impl SideValue {
+    pub(crate) fn new(file: SideFile, value: &impl Serialize) -> Self {
+        let mut data = Vec::new();
+        encode(value, &mut data);
+        Self { file, data }
     }
 }
 

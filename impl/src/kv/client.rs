@@ -2,10 +2,12 @@
 
 mod admin;
 mod certificates;
+mod probe;
 mod ranges;
 mod router;
 
 pub(super) use admin::statuses;
+pub(super) use probe::probe;
 
 use super::serve::Boxed;
 use super::validate::validate;
@@ -122,6 +124,8 @@ impl Default for ClientOptions {
 impl Client {
     /// Returns a client for the cluster that has a node at one of these addresses. It connects at its first call, and
     /// then learns the other members.
+    ///
+    /// If it then finds that the addresses belong to several clusters, all its calls fail with [`Refusal::Invalid`].
     pub fn new(endpoints: impl IntoIterator<Item = impl Into<String>>, options: ClientOptions) -> Self {
         let router = Router::new(endpoints.into_iter().map(Into::into).collect(), options);
         Self { router: Arc::new(router), sessions: Arc::default() }

@@ -1,8 +1,10 @@
 //! A running node: the store on a consensus protocol, with a data directory and a listener.
 
 mod initialize;
+mod remembered;
 pub(super) mod restore;
 mod sharded;
+mod successor;
 
 pub(super) use initialize::create_on;
 pub use initialize::initialize;
@@ -52,8 +54,9 @@ pub struct ServeOptions {
     /// derive it from their addresses, their protocol and their snapshot.
     pub new_cluster: Option<ClusterId>,
     /// The time after a restore in which no lock is granted, so that the leases of the old cluster's holders end. The
-    /// default is their default lease, 10 seconds, and the leader's setting counts.
-    pub restore_lock_delay: Duration,
+    /// leader's setting counts. Without one, it is the latest that the data directory was prepared or started with, or
+    /// else the default lease, 10 seconds.
+    pub restore_lock_delay: Option<Duration>,
     /// The consensus protocol. Without one, it is that of the data directory, or Raft for a new node.
     pub protocol: Option<Protocol>,
     /// The shortest election timeout. The longest is twice that, and heartbeats come ten times as often.
@@ -63,7 +66,7 @@ pub struct ServeOptions {
     pub probe_period: Option<Duration>,
     /// The limits of the store.
     pub limits: Limits,
-    /// The addresses and the certificates.
+    /// The addresses and the certificates. A node that has had certificates needs them, unless `insecure` is set.
     pub network: TcpOptions,
     /// The rights of clients, which need TLS. Without roles, each client may do everything.
     pub roles: Option<Roles>,
@@ -153,8 +156,11 @@ async fn run(mut options: ServeOptions, stop: Boxed<()>) -> Result<(), ServeErro
     let (directory, settings) = (options.directory.clone(), options.wal.clone());
     // Recovery can take half a minute.
     tracing::info!("opening {}", directory.display());
-    let storage = host::blocking(move || Storage::open(&directory, settings)).await?;
+    let mut storage = host::blocking(move || Storage::open(&directory, settings)).await?;
     options.adopt(storage.identity()).and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
+    options.recall(&mut storage)?;
+    // Peers that start at the same time do not listen yet either, so they fail this check's connections at once.
+    options.check_no_successor(storage.identity().cluster).await.map_err(ServeError::Settings)?;
     let address = options.listen_address();
     let listener = host::bind(&address).await.map_err(|error| ServeError::Listen(address, error))?;
     let prepared = Prepared { options, storage, listener, stop };
@@ -187,7 +193,8 @@ async fn run_service<S: Service<Command = Call, Output = Outcome> + Hosted>(
     options.driver.roles = options.role_use();
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
-    let (restore_lock_delay, has_roles) = (options.restore_lock_delay, options.roles.is_some());
+    let restore_lock_delay = options.restore_lock_delay.unwrap_or(lock_client::Options::default().lease);
+    let has_roles = options.roles.is_some();
     driver.node.set_host(Host { epoch: restore::wall_clock(), restore_lock_delay, has_roles });
     tracing::info!("recovered the data in {}", options.directory.display());
     let (client, handle) = (options.client(), driver.handle());
@@ -216,7 +223,7 @@ impl ServeOptions {
             listen: None,
             start: Start::New,
             new_cluster: None,
-            restore_lock_delay: lock_client::Options::default().lease,
+            restore_lock_delay: None,
             protocol: None,
             election_timeout: Duration::from_secs(1),
             probe_period: None,

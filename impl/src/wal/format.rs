@@ -26,6 +26,7 @@ pub(crate) enum SideFile {
     Progress,
     Roles,
     Schema,
+    Settings,
 }
 
 /// The name of the empty file that records how far the log has come.
@@ -100,7 +101,7 @@ impl Extent {
 }
 
 impl SideFile {
-    const ALL: [Self; 5] = [Self::Origin, Self::Peers, Self::Progress, Self::Roles, Self::Schema];
+    const ALL: [Self; 6] = [Self::Origin, Self::Peers, Self::Progress, Self::Roles, Self::Schema, Self::Settings];
 
     fn name_and_magic(self) -> (&'static str, &'static [u8; 8]) {
         match self {
@@ -109,6 +110,7 @@ impl SideFile {
             Self::Progress => ("progress.wal", b"PMWALPRG"),
             Self::Roles => ("roles.wal", b"PMWALROL"),
             Self::Schema => ("schema.wal", b"PMWALSCH"),
+            Self::Settings => ("settings.wal", b"PMWALSET"),
         }
     }
 }

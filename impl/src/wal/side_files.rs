@@ -29,13 +29,13 @@ impl Wal {
         SideWriter { directory: Arc::downgrade(&self.directory), file }
     }
 
-    /// Deletes `peers.wal` and `progress.wal` durably, if they exist.
-    pub(crate) fn remove_peers(&self) -> Result<(), Error> {
-        let is_of_peers = |name| matches!(name, Name::Side(SideFile::Peers | SideFile::Progress));
-        if !self.directory.list()?.into_iter().any(is_of_peers) {
+    /// Deletes these files durably, if they exist.
+    pub(crate) fn remove_side_files(&self, files: &[SideFile]) -> Result<(), Error> {
+        let is_named = |name| matches!(name, Name::Side(file) if files.contains(&file));
+        if !self.directory.list()?.into_iter().any(is_named) {
             return Ok(());
         }
-        self.directory.remove(is_of_peers)?;
+        self.directory.remove(is_named)?;
         self.directory.sync()
     }
 

@@ -31,7 +31,7 @@ impl Cluster {
             options.protocol = Some(protocol);
             options.election_timeout = Duration::from_millis(if size == 1 { 100 } else { 400 });
             options.wal.segment_bytes = 64 << 10;
-            options.restore_lock_delay = Duration::ZERO;
+            options.restore_lock_delay = Some(Duration::ZERO);
             change(&mut options);
             (id, Node::start(options, SimulatedDisk::new(0)))
         };

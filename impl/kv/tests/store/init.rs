@@ -130,3 +130,26 @@ async fn each_address_beyond_loopback_needs_tls_or_its_own_flag() {
     }
     shell.run("serve --id 1 --peers 1=localhost:7001 --init", 0).await;
 }
+
+#[tokio::test]
+async fn a_node_that_has_had_tls_needs_it_on_loopback_too_until_it_is_turned_off() {
+    let (authority, at) = (Authority::new(), address());
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let tls = save(&shell, "node", &authority.issue("node-1"));
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
+    let data = shell.directory.path().join("proofmark-data");
+    let assert_refused = async || {
+        let before = changes(&data);
+        assert_has(&shell.run(&serve, 2).await, "turn TLS off with --insecure");
+        assert_eq!(changes(&data), before);
+    };
+
+    shell.run(&format!("{serve} {tls} --init"), 0).await;
+    assert_refused().await;
+    for (node_flags, client_flags) in [("--insecure", ""), ("", ""), (tls.as_str(), tls.as_str())] {
+        let mut node = shell.start(&format!("{serve} {node_flags}"));
+        shell.kv(&format!("put colour green {client_flags}")).await;
+        node.stop(Signal::KILL).await;
+    }
+    assert_refused().await;
+}

@@ -42,6 +42,7 @@ mod commands;
 mod connections;
 #[cfg(target_os = "linux")]
 mod copies;
+mod endpoints;
 mod examples;
 mod faults;
 mod fence_command;

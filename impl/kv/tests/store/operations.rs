@@ -147,7 +147,7 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     assert_has(&shell.run(&format!("{} --restore backup", commands[0]), 2).await, "use another directory");
     let _new = [0, 1].map(|node| shell.start(&format!("{} --restore backup --data-dir new", commands[node])));
     shell.kv("get '' --prefix").await;
-    shell.start(&commands[2]).prints("belongs to cluster").await;
+    assert_has(&shell.run(&commands[2], 2).await, "start the node with its directory of that cluster");
     assert_has(&shell.run(&format!("{} --data-dir new --init", commands[2]), 2).await, "the same peers and snapshot");
     let client = Client::new(&addresses[..2], patient());
     let all = client.range(KeyRange::prefix("").into()).await.unwrap();

@@ -1,12 +1,13 @@
 //! The guards of a restore: sequencers, revisions, an ignored file, and memory.
 
 use crate::cluster::{Cluster, Node, address, assert_has, patient, ports};
+use crate::init::changes;
 use crate::process::{PROGRAM, Shell};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{
-    Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, Protocol, Rejection, ServeOptions, Start,
-    TxnRequest,
+    Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, Protocol, Rejection, Request, Response,
+    ServeOptions, Start, TxnRequest,
 };
 use proofmark_impl::locks::client as locks;
 use proofmark_impl::wal::testing::SimulatedDisk;
@@ -121,7 +122,7 @@ async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_
     for_each_kind(async |(protocol, shards)| {
         let start = |restore_lock_delay| {
             Cluster::start(protocol, 1, |options| {
-                (options.shards, options.restore_lock_delay) = (shards, restore_lock_delay);
+                (options.shards, options.restore_lock_delay) = (shards, Some(restore_lock_delay));
                 options.start = Start::Restore(backup.clone());
             })
         };
@@ -131,6 +132,65 @@ async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_
         assert!(started.elapsed() >= DELAY, "{protocol} with {shards:?} shards");
     })
     .await;
+}
+
+#[tokio::test]
+async fn the_delay_of_the_locks_lasts_from_the_preparation_until_a_start_names_another() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
+    std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
+    shell.run(&format!("{serve} --init --restore backup --restore-lock-delay 50m"), 0).await;
+
+    let minutes = Duration::from_mins;
+    for (flags, expected) in [("", minutes(50)), ("--restore-lock-delay 30m", minutes(30)), ("", minutes(30))] {
+        let mut node = shell.start(&format!("{serve} {flags}"));
+        let left = restore_delay(&at).await;
+        assert!((expected - minutes(5)..=expected).contains(&left), "{flags}: {left:?}");
+        node.stop(Signal::KILL).await;
+    }
+}
+
+/// Returns the time for which a restored cluster still grants no lock.
+pub(crate) async fn restore_delay(at: &str) -> Duration {
+    let client = Client::new([at], patient());
+    client.put("key", "").await.unwrap();
+    match client.call(Request::RestoreDelay).await.unwrap() {
+        Response::RestoreDelay(left) => left,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn a_node_refuses_its_old_directory_while_a_majority_runs_the_restored_cluster() {
+    let addresses = [address(), address(), address()];
+    let shell = Shell::new(&addresses);
+    let peers = format!("1={},2={},3={}", addresses[0], addresses[1], addresses[2]);
+    let old = |id| format!("serve --id {id} --peers {peers} --election-timeout 400ms --data-dir old");
+    let new = |id| format!("serve --id {id} --peers {peers} --election-timeout 400ms --data-dir new --restore backup");
+    let mut nodes = [1, 2, 3].map(|id| shell.start(&old(id)));
+    shell.kv("snapshot save backup").await;
+    for node in &mut nodes {
+        node.stop(Signal::KILL).await;
+    }
+    for id in 1..=3 {
+        shell.prepare(&new(id));
+    }
+
+    // One node with an old directory keeps no other from starting.
+    let mut survivor = shell.start(&old(3));
+    survivor.prints("listening on").await;
+    let _restored = [1, 2].map(|id| shell.start(&new(id)));
+    shell.kv(&format!("put colour green --endpoints {}", addresses[0])).await;
+    survivor.stop(Signal::KILL).await;
+
+    let directory = shell.directory.path().join("old");
+    let before = changes(&directory);
+    assert_has(&shell.run(&old(3), 2).await, "start the node with its directory of that cluster");
+    assert_eq!(changes(&directory), before);
+    let _third = shell.start(&new(3));
+    assert_eq!(shell.kv(&format!("get colour --endpoints {}", addresses[2])).await, "green\n");
 }
 
 #[tokio::test]

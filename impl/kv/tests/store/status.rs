@@ -113,17 +113,3 @@ async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol
 }
 
 const UNREACHABLE: &str = "cannot be reached: Connection refused";
-
-#[tokio::test]
-async fn an_endpoint_of_another_cluster_is_named() {
-    let clusters = [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |_| {}));
-    let [first, second] = clusters.each_ref().map(|cluster| cluster.nodes[&1].address().to_string());
-    for endpoint in [&first, &second] {
-        let shell = Shell::new(&[endpoint.clone(), address()]);
-        shell.kv("put key value").await;
-        shell.kv("status").await;
-    }
-
-    let output = Shell::new(&[first, second]).run("kv status --timeout 40s", 1).await;
-    assert_has(&output, "belongs to another cluster");
-}

@@ -1,8 +1,8 @@
 //! Finds a node that takes a call, and repeats the call until one does.
 
-use super::{ClientError, ClientOptions, Result, after};
+use super::{ClientError, ClientOptions, Result, after, probe};
 use crate::Planted;
-use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal};
+use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal, Welcome};
 use crate::kv::serve::{Boxed, shards_in};
 use crate::kv::{Bug, Call, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
@@ -25,6 +25,9 @@ pub(super) struct Router {
 struct State {
     /// The cluster of the first node that answered. Sessions and revisions mean nothing in another one.
     cluster: Option<ClusterId>,
+    /// The proof that the endpoints belong to several clusters. It lasts, since the client would otherwise use the
+    /// wrong cluster as soon as the right one is down.
+    conflict: Option<String>,
     /// The consensus protocol of the last node that answered.
     protocol: Option<String>,
     /// The addresses, in the order in which they are tried.
@@ -56,7 +59,7 @@ struct Attempts {
 
 impl Router {
     pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
-        let state = State { cluster: None, protocol: None, addresses, current: None, node: None };
+        let state = State { cluster: None, conflict: None, protocol: None, addresses, current: None, node: None };
         Self { options, is_local: false, planted: Planted::none(), state: Mutex::new(state) }
     }
 
@@ -195,7 +198,12 @@ impl Router {
         let hello = Hello::of_client(self.cluster(), self.options.is_operator || self.is_local);
         let open = Connection::open_with(hello, address, self.options.tls.as_ref());
         let connection = open.await.map_err(|error| error.to_string())?;
-        let (welcome, mut state) = (connection.welcome(), self.state.lock());
+        let welcome = connection.welcome();
+        if self.cluster().is_none() {
+            self.compare_endpoints(address, welcome).await?;
+        }
+
+        let mut state = self.state.lock();
         if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {
             return Err("the node belongs to another cluster".to_owned());
         }
@@ -210,8 +218,34 @@ impl Router {
         Ok(connection)
     }
 
+    /// Fails if an endpoint belongs to another cluster than the first node that has answered. Only the endpoints that
+    /// this node does not name as its peers are asked, so a usual list costs no further connection.
+    async fn compare_endpoints(&self, first: &str, welcome: &Welcome) -> std::result::Result<(), String> {
+        let mut unknown = self.state.lock().addresses.clone();
+        unknown.retain(|address| address != first && !welcome.addresses.contains(address));
+        // The wait for a silent endpoint must leave time for the call itself.
+        let mut answers = probe(&unknown, &self.options, LONGEST_PROBE.min(self.options.attempt_timeout / 2));
+        while let Some(answer) = answers.join_next().await {
+            if let Ok(Some((address, other))) = answer
+                && other.cluster != welcome.cluster
+            {
+                let conflict = format!(
+                    "the endpoint {first} belongs to cluster {}, but {address} to cluster {}; give a client the \
+                     endpoints of only one cluster",
+                    welcome.cluster, other.cluster
+                );
+                self.state.lock().conflict = Some(conflict.clone());
+                return Err(conflict);
+            }
+        }
+        Ok(())
+    }
+
     fn route(&self) -> Result<Arc<Route>> {
-        let State { addresses, current, .. } = &mut *self.state.lock();
+        let State { addresses, current, conflict, .. } = &mut *self.state.lock();
+        if let Some(conflict) = conflict {
+            return Err(Refusal::Invalid(conflict.clone()).into());
+        }
         let first = addresses.front().ok_or_else(|| Refusal::Invalid("the client has no endpoints".to_owned()))?;
         Ok(current.get_or_insert_with(|| Route::to(first.clone())).clone())
     }
@@ -277,5 +311,7 @@ fn has_effect(call: &Call) -> bool {
 pub(super) const NO_ANSWER: &str = "no answer in time";
 /// The longest first attempt to renew a lease. Each timeout doubles it, so that a slow cluster can answer too.
 const FIRST_RENEWAL: Duration = Duration::from_millis(500);
+/// The longest wait for an endpoint that is not known as a member.
+const LONGEST_PROBE: Duration = Duration::from_secs(1);
 /// The size from which each timeout doubles the next attempt. Smaller requests leave a silent node at a steady pace.
 const LARGE_REQUEST_BYTES: u64 = 64 << 10;

@@ -1,14 +1,14 @@
 //! The preparation of a new node's data directory.
 
+use super::remembered::Remembered;
 use super::{Boxed, ServeError, ServeOptions, Start, restore, sharded, shards_in};
-use crate::drive::{Hello, Identity, RoleUse, Storage, Welcome, host};
-use crate::kv::client::statuses;
+use crate::drive::{Identity, RoleUse, SideValue, Storage, Welcome, host};
+use crate::kv::client::{probe, statuses};
 use crate::kv::{Backup, ClientOptions, Consensus, Role};
-use proofmark_core::{NodeId, Part};
+use crate::wal::SideFile;
+use proofmark_core::Part;
 use std::collections::BTreeMap;
 use std::io;
-use tokio::task::JoinSet;
-use tokio::time::timeout;
 
 /// Prepares the data directory of a new node as [`ServeOptions::start`] says, and returns the node's identity.
 ///
@@ -57,7 +57,14 @@ pub(in crate::kv) fn create_on<L: Consensus>(
 }
 
 pub(super) fn write<R: Part>(options: &ServeOptions, identity: &Identity, records: &[R]) -> Result<(), ServeError> {
-    Ok(Storage::create_with_roles(&options.directory, options.wal.clone(), identity, records, options.role_use())?)
+    let mut side_files = Vec::new();
+    if options.role_use() == RoleUse::Given {
+        side_files.push(SideValue::new(SideFile::Roles, &true));
+    }
+    if options.remembered() != Remembered::default() {
+        side_files.push(SideValue::new(SideFile::Settings, &options.remembered()));
+    }
+    Ok(Storage::create_with(&options.directory, options.wal.clone(), identity, records, &side_files)?)
 }
 
 impl ServeOptions {
@@ -70,8 +77,9 @@ impl ServeOptions {
         let (id, mut peers) = (self.id, self.network.addresses.clone());
         peers.remove(&id);
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
-        let (welcomes, answers) =
-            tokio::join!(probe(&peers, &options), statuses(peers.clone(), &options, Some(self.cluster())));
+        let handshakes = probe(peers.values(), &options, options.attempt_timeout);
+        let answers = statuses(peers, &options, Some(self.cluster())).await;
+        let welcomes: Vec<_> = handshakes.join_all().await.into_iter().flatten().collect();
         if let Start::Join(cluster) = self.start {
             let mut of_cluster = welcomes.iter().filter(|(_, welcome)| welcome.cluster == cluster);
             self.shards = self.shards.or_else(|| of_cluster.find_map(|(_, welcome)| shards_in(&welcome.protocol)));
@@ -113,18 +121,6 @@ impl ServeOptions {
             if matches!(self.start, Start::Join(_)) { BTreeMap::new() } else { self.network.addresses.clone() };
         Identity { cluster: self.cluster(), node: self.id, founders, protocol: self.protocol_name() }
     }
-}
-
-/// Returns the addresses of the peers that answer a handshake, with their answers.
-async fn probe(peers: &BTreeMap<NodeId, String>, options: &ClientOptions) -> Vec<(String, Welcome)> {
-    let ask = |address: &String| {
-        let (address, ClientOptions { tls, attempt_timeout, .. }) = (address.clone(), options.clone());
-        async move {
-            let welcome = timeout(attempt_timeout, Hello::new(None, None).probe(&address, tls.as_ref())).await;
-            Some((address, welcome.ok()?.ok()?))
-        }
-    };
-    peers.values().map(ask).collect::<JoinSet<_>>().join_all().await.into_iter().flatten().collect()
 }
 
 const SNAPSHOT_HAD_ROLES: &str = "the snapshot is of a cluster with roles, without which every certificate would have \

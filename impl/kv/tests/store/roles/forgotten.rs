@@ -33,7 +33,7 @@ async fn a_directory_that_has_had_roles_needs_them_until_they_are_turned_off() {
     running.stop(Signal::KILL).await;
 
     let before = changes(&shell.directory.path().join("data"));
-    for flags in [&node, "", "--insecure"] {
+    for flags in [&node, "--insecure"] {
         assert_has(&shell.run(&format!("{serve} {flags}"), 2).await, "turn roles off with --roles-insecure");
     }
     assert_eq!(changes(&shell.directory.path().join("data")), before);

@@ -1,0 +1,60 @@
+//! A client never chooses among the endpoints of several clusters.
+
+use crate::cluster::{Cluster, address, assert_has, without_attempt_timeout};
+use crate::process::Shell;
+use proofmark_impl::drive::Refusal;
+use proofmark_impl::kv::{Client, ClientError, Protocol};
+use tokio::net::TcpListener;
+
+/// Starts two clusters of one node, and returns them with their addresses when both answer.
+async fn two_clusters() -> ([Cluster; 2], [String; 2]) {
+    let clusters = [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |_| {}));
+    for cluster in &clusters {
+        cluster.leader().await;
+    }
+    let addresses = clusters.each_ref().map(|cluster| cluster.nodes[&1].address().to_owned());
+    (clusters, addresses)
+}
+
+#[tokio::test]
+async fn each_command_refuses_the_endpoints_of_two_clusters() {
+    let (clusters, [first, second]) = two_clusters().await;
+    for endpoints in [[first.clone(), second.clone(), address()], [address(), second, first]] {
+        let shell = Shell::new(&endpoints);
+        for line in
+            ["kv put key value", "kv get key --stale", "kv status", "lock job --status", "lock job -- touch ran"]
+        {
+            let refusal = shell.run(&line.replacen(' ', " --timeout 40s ", 1), 2).await;
+            assert_has(&refusal, "give a client the endpoints of only one cluster");
+        }
+        assert!(!shell.directory.path().join("ran").exists());
+    }
+    for cluster in &clusters {
+        assert_eq!(cluster.client.get("key").await, Ok(None));
+    }
+}
+
+#[tokio::test]
+async fn a_client_that_has_seen_two_clusters_does_not_use_the_one_that_stays_up() {
+    let (mut clusters, addresses) = two_clusters().await;
+    let client = Client::new(addresses, without_attempt_timeout());
+    let refusal = client.put("key", "").await.unwrap_err();
+    assert!(matches!(refusal, ClientError::Refused(Refusal::Invalid(_))), "{refusal}");
+
+    clusters[0].node(1).stop().await;
+    assert_eq!(client.put("key", "").await, Err(refusal));
+    assert_eq!(clusters[1].client.get("key").await, Ok(None));
+}
+
+#[tokio::test]
+async fn another_name_of_a_node_and_endpoints_that_are_down_or_silent_are_no_conflict() {
+    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let at = cluster.nodes[&1].address();
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let endpoints =
+        [at.to_owned(), at.replace("127.0.0.1", "localhost"), address(), silent.local_addr().unwrap().to_string()];
+    cluster.leader().await;
+    let shell = Shell::new(&endpoints);
+    shell.kv("put key value").await;
+    shell.run("lock job -- true", 0).await;
+}
