@@ -15,6 +15,9 @@
 //! Each call is a task of its own, so a resource that hangs delays only its own transactions. A call that fails or
 //! times out is like a lost or late message, which the protocol tolerates.
 //!
+//! The log keeps the [identity](Resource::identity) of each resource. One that reports another gets no other call, so
+//! to the core it is absent.
+//!
 //! The log is written on tokio's blocking threads. All decisions that are made during one sync share the next one.
 
 mod bug;
@@ -23,6 +26,7 @@ mod catalog;
 mod contract;
 mod driver;
 mod error;
+mod identity;
 mod link;
 mod log;
 #[cfg(feature = "postgres")]
@@ -33,7 +37,7 @@ mod timers;
 
 pub use bug::Bug;
 pub use contract::ResourceTest;
-pub use error::{Error, OpenError};
+pub use error::{Error, OpenError, WrongIdentity};
 pub use resource::{Branch, Participant, Resource, ResourceError, Resources};
 
 use crate::two_phase::Decision;
@@ -123,11 +127,11 @@ impl Coordinator {
     ///
     /// # Errors
     ///
-    /// Fails with [`Error::InDoubt`] if only branches with an unknown outcome are left, or if the coordinator has
-    /// stopped.
+    /// Fails with [`Error::InDoubt`] if only branches with an unknown outcome are left, with
+    /// [`Error::WrongIdentity`] as soon as a resource reports another identity than the log has, or if the coordinator
+    /// has stopped.
     pub async fn resolve(&self) -> Result<(), Error> {
-        let branches = self.ask(Command::Resolve).await?;
-        if branches.is_empty() { Ok(()) } else { Err(Error::InDoubt { branches }) }
+        self.ask(Command::Resolve).await?
     }
 
     /// Refuses new transactions, also from clones, waits for the running ones, and unlocks the directory.

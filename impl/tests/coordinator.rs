@@ -1,10 +1,15 @@
 //! The coordinator of two-phase commit on a real disk. `tests/simulation` has the tests of its protocol.
 
-use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
+use proofmark_impl::coordinator::{
+    Committed, Coordinator, Error, OpenError, Options, Participant, Resource, ResourceError, Resources, WrongIdentity,
+};
+use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+use tokio::time::timeout;
 
 #[tokio::test]
 async fn a_commit_is_finished_after_a_start_with_a_wrong_address() {
@@ -78,6 +83,169 @@ async fn a_damaged_log_is_refused_with_advice_for_a_coordinator() {
     }
 }
 
+#[tokio::test]
+async fn a_server_with_another_identity_gets_no_call_and_confirms_no_commit() {
+    let directory = tempfile::tempdir().unwrap();
+    let [east, west, staging] = ["server 1", "server 2", "server 3"].map(Server::named);
+    let bank = Bank::open(directory.path(), &east, &west).await;
+    bank.transfer_without_west(70).await;
+    bank.close().await;
+
+    for (wrong, problem) in [
+        (staging, "reaches server 3; correct its address, and start again"),
+        (Server::default(), "reports no identity; implement `Resource::identity` for it"),
+    ] {
+        let bank = Bank::open(directory.path(), &east, &wrong).await;
+        let next_step = "if its data has moved on purpose, add the resource under a new name";
+        let message = bank.assert_refused().await.to_string();
+        assert_eq!(message, format!("`west` must reach server 2, but {problem}; {next_step}"));
+        bank.coordinator.commit([bank.east.branch(1)]).await.unwrap();
+        assert_eq!(bank.coordinator.in_doubt().await.unwrap().len(), 1);
+        bank.close().await;
+        assert_eq!(wrong.data().calls, 0);
+    }
+
+    Bank::open(directory.path(), &east, &west).await.coordinator.resolve().await.unwrap();
+    assert_eq!([east.balance(), west.balance()], [-68, 70]);
+}
+
+#[tokio::test]
+async fn swapped_addresses_are_refused_also_by_a_copy_of_the_log() {
+    let [original, running, closed] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let [east, west] = ["server 1", "server 2"].map(Server::named);
+    let bank = Bank::open(original.path(), &east, &west).await;
+    bank.transfer(70).await.unwrap();
+    copy_log(original.path(), running.path());
+    bank.close().await;
+    copy_log(original.path(), closed.path());
+
+    let calls = [east.data().calls, west.data().calls];
+    for directory in [original, running, closed] {
+        Bank::open(directory.path(), &west, &east).await.assert_refused().await;
+    }
+    assert_eq!([east.data().calls, west.data().calls], calls);
+}
+
+#[tokio::test]
+async fn a_start_that_prepares_nothing_stores_no_identity() {
+    let directory = tempfile::tempdir().unwrap();
+    let [east, west] = ["server 1", "server 2"].map(Server::named);
+    let bank = Bank::open(directory.path(), &west, &east).await;
+    bank.coordinator.resolve().await.unwrap();
+    bank.close().await;
+
+    Bank::open(directory.path(), &east, &west).await.transfer(70).await.unwrap();
+    assert_eq!([east.balance(), west.balance()], [-70, 70]);
+}
+
+/// The first transaction writes and syncs an identity, and then its decision.
+#[tokio::test]
+async fn no_prepare_is_sent_before_the_identity_is_durable() {
+    let mut prepares = 0;
+    for operation in 0..4 {
+        let disk = SimulatedDisk::new(operation);
+        let [east, west] = ["server 1", "server 2"].map(Server::named);
+        let bank = Bank::on_disk(&disk, &east, &west).await;
+        disk.inject(disk.operations() + operation, Fault::Error(std::io::ErrorKind::Other));
+        bank.coordinator.commit([bank.west.branch(70)]).await.unwrap_err();
+        bank.coordinator.close().await.unwrap_err();
+
+        if !west.data().prepared.is_empty() {
+            assert!(operation >= 2, "a prepare was sent although operation {operation} has failed");
+            prepares += 1;
+            Bank::on_disk(&disk.after_power_loss(), &east, &east).await.assert_refused().await;
+        }
+    }
+    assert!(prepares > 0);
+}
+
+#[tokio::test]
+async fn a_resource_that_hangs_at_the_start_delays_no_other_and_is_checked_when_it_returns() {
+    let directory = tempfile::tempdir().unwrap();
+    let [east, west, staging] = ["server 1", "server 2", "server 3"].map(Server::named);
+    let bank = Bank::open(directory.path(), &east, &west).await;
+    bank.transfer(70).await.unwrap();
+    bank.close().await;
+
+    let outage = staging.outage.write().await;
+    let bank = Bank::open(directory.path(), &east, &staging).await;
+    let other = async {
+        bank.coordinator.commit([bank.east.branch(1)]).await.unwrap();
+        drop(outage);
+    };
+    tokio::join!(bank.assert_refused(), other);
+    assert_eq!((east.balance(), staging.data().calls), (-69, 0));
+}
+
+#[tokio::test]
+async fn a_listing_notices_a_change_of_the_identity_but_a_transaction_does_not_ask() {
+    let directory = tempfile::tempdir().unwrap();
+    let [east, west] = ["server 1", "server 2"].map(Server::named);
+    let mut options = Options::default();
+    options.retry_interval = Duration::from_hours(1);
+    let bank = Bank::with_options(directory.path(), options, &east, ("west", &west)).await.unwrap();
+    bank.transfer(1).await.unwrap();
+    bank.coordinator.resolve().await.unwrap();
+    let checks = west.data().checks;
+    bank.transfer(1).await.unwrap();
+    assert_eq!(west.data().checks, checks);
+
+    west.data().identity = Some("server 3");
+    bank.coordinator.resolve().await.unwrap_err();
+    bank.assert_refused().await;
+
+    west.data().identity = Some("server 2");
+    bank.coordinator.resolve().await.unwrap();
+    bank.transfer(1).await.unwrap();
+    assert_eq!(west.balance(), 3);
+}
+
+#[tokio::test]
+async fn a_resource_moves_under_a_new_name_once_its_commits_are_finished() {
+    let directory = tempfile::tempdir().unwrap();
+    let [east, west, moved] = ["server 1", "server 2", "server 3"].map(Server::named);
+    let open = async |west| Bank::with_options(directory.path(), Options::default(), &east, west).await;
+    let bank = open(("west", &west)).await.unwrap();
+    bank.transfer_without_west(70).await;
+    bank.close().await;
+    assert!(matches!(open(("west-2", &moved)).await, Err(OpenError::MissingResource { .. })));
+
+    let bank = open(("west", &west)).await.unwrap();
+    bank.coordinator.resolve().await.unwrap();
+    bank.close().await;
+    let bank = open(("west-2", &moved)).await.unwrap();
+    bank.transfer(5).await.unwrap();
+    bank.close().await;
+
+    for mistake in [("west-2", &west), ("west", &moved)] {
+        let bank = open(mistake).await.unwrap();
+        assert_eq!(bank.assert_refused().await.resource, mistake.0);
+        bank.close().await;
+    }
+    assert_eq!([east.balance(), west.balance(), moved.balance()], [-75, 70, 5]);
+}
+
+#[tokio::test]
+async fn a_stored_log_without_identities_gets_them_at_its_next_transaction() {
+    for commit in ["f92a1dbb", "0a6755ef"] {
+        let directory = stored_log(commit);
+        let [east, west] = ["server 1", "server 2"].map(Server::named);
+        let bank = Bank::open(directory.path(), &east, &west).await;
+        bank.coordinator.resolve().await.unwrap();
+        bank.transfer(70).await.unwrap();
+        bank.close().await;
+        Bank::open(directory.path(), &west, &east).await.assert_refused().await;
+    }
+}
+
+/// Returns a copy of the log in `tests/data` that this commit has written.
+fn stored_log(commit: &str) -> tempfile::TempDir {
+    let copy = tempfile::tempdir().unwrap();
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/store/coordinator");
+    copy_log(&samples.join(commit), copy.path());
+    copy
+}
+
 /// Copies the files of an open log. The next segment may be renamed meanwhile, and then the copy begins again.
 fn copy_log(from: &Path, to: &Path) {
     let copy = |entry: fs::DirEntry| fs::copy(entry.path(), to.join(entry.file_name()));
@@ -94,39 +262,92 @@ struct Bank {
 
 impl Bank {
     async fn open(directory: &Path, east: &Server, west: &Server) -> Self {
+        Self::with_options(directory, Options::default(), east, ("west", west)).await.unwrap()
+    }
+
+    async fn on_disk(disk: &SimulatedDisk, east: &Server, west: &Server) -> Self {
+        let mut options = Options::default();
+        options.wal.file_system = Arc::new(disk.clone());
+        Self::with_options(Path::new("/log"), options, east, ("west", west)).await.unwrap()
+    }
+
+    async fn with_options(
+        directory: &Path,
+        options: Options,
+        east: &Server,
+        (name, west): (&str, &Server),
+    ) -> Result<Self, OpenError> {
         let mut resources = Resources::new();
         let east = resources.add("east", east.clone());
-        let west = resources.add("west", west.clone());
-        Self { coordinator: Coordinator::open(directory, &resources, Options::default()).await.unwrap(), east, west }
+        let west = resources.add(name, west.clone());
+        Ok(Self { coordinator: Coordinator::open(directory, &resources, options).await?, east, west })
+    }
+
+    async fn transfer(&self, amount: i64) -> Result<Committed, Error> {
+        self.coordinator.commit([self.east.branch(-amount), self.west.branch(amount)]).await
+    }
+
+    /// Checks that a transfer and `resolve` both fail because of an identity, and returns the error of `resolve`.
+    async fn assert_refused(&self) -> WrongIdentity {
+        let result = self.transfer(1000).await;
+        assert!(matches!(&result, Err(Error::Aborted { cause, .. }) if cause.is::<WrongIdentity>()), "{result:?}");
+        match timeout(Duration::from_mins(1), self.coordinator.resolve()).await.unwrap() {
+            Err(Error::WrongIdentity(refusal)) => refusal,
+            resolved => panic!("`resolve` has returned {resolved:?}"),
+        }
     }
 
     /// Commits a transfer that stays prepared at `west` until this run is closed.
     async fn transfer_without_west(&self, amount: i64) {
-        self.west.resource().0.lock().unwrap().refuses_commits = true;
-        let committed = self.coordinator.commit([self.east.branch(-amount), self.west.branch(amount)]).await.unwrap();
-        assert_eq!(committed.unfinished, ["west"]);
+        self.west.resource().data().refuses_commits = true;
+        assert_eq!(self.transfer(amount).await.unwrap().unfinished, ["west"]);
     }
 
     async fn close(self) {
         self.coordinator.close().await.unwrap();
-        self.west.resource().0.lock().unwrap().refuses_commits = false;
+        self.west.resource().data().refuses_commits = false;
     }
 }
 
 /// A connection to a database server, which outlives the coordinator.
 #[derive(Clone, Default)]
-struct Server(Arc<Mutex<Data>>);
+struct Server {
+    data: Arc<Mutex<Data>>,
+    /// While a test writes to this, `identity` hangs.
+    outage: Arc<tokio::sync::RwLock<()>>,
+}
 
 #[derive(Default)]
 struct Data {
     balance: i64,
     prepared: BTreeMap<String, i64>,
     refuses_commits: bool,
+    identity: Option<&'static str>,
+    /// Number of calls of `identity`.
+    checks: usize,
+    /// Number of all other calls.
+    calls: usize,
 }
 
 impl Server {
+    fn named(identity: &'static str) -> Self {
+        let server = Self::default();
+        server.data().identity = Some(identity);
+        server
+    }
+
+    fn data(&self) -> MutexGuard<'_, Data> {
+        self.data.lock().unwrap()
+    }
+
+    fn call(&self) -> MutexGuard<'_, Data> {
+        let mut data = self.data();
+        data.calls += 1;
+        data
+    }
+
     fn balance(&self) -> i64 {
-        self.0.lock().unwrap().balance
+        self.data().balance
     }
 }
 
@@ -134,12 +355,12 @@ impl Resource for Server {
     type Work = i64;
 
     async fn prepare(&self, transaction: &str, amount: i64) -> Result<(), ResourceError> {
-        self.0.lock().unwrap().prepared.insert(transaction.to_owned(), amount);
+        self.call().prepared.insert(transaction.to_owned(), amount);
         Ok(())
     }
 
     async fn commit(&self, transaction: &str) -> Result<(), ResourceError> {
-        let mut data = self.0.lock().unwrap();
+        let mut data = self.call();
         if data.refuses_commits {
             return Err("the connection is lost".into());
         }
@@ -148,11 +369,18 @@ impl Resource for Server {
     }
 
     async fn abort(&self, transaction: &str) -> Result<(), ResourceError> {
-        self.0.lock().unwrap().prepared.remove(transaction);
+        self.call().prepared.remove(transaction);
         Ok(())
     }
 
     async fn prepared(&self) -> Result<Vec<String>, ResourceError> {
-        Ok(self.0.lock().unwrap().prepared.keys().cloned().collect())
+        Ok(self.call().prepared.keys().cloned().collect())
+    }
+
+    async fn identity(&self) -> Result<Option<String>, ResourceError> {
+        let _running = self.outage.read().await;
+        let mut data = self.data();
+        data.checks += 1;
+        Ok(data.identity.map(str::to_owned))
     }
 }

@@ -40,6 +40,7 @@ async fn each_bug_breaks_its_promise() {
         (Bug::PrepareIsVolatile, "a prepared transaction survives a restart"),
         (Bug::CommitIsVolatile, "a commit survives a restart"),
         (Bug::RecoveryCommitsAborted, "an abort survives a restart"),
+        (Bug::IdentityIsVolatile, "`identity` stays the same"),
     ] {
         let design = if bug == Bug::SharesItsPool { Design::Locking } else { Design::Concurrent };
         let report = failure(test(Ledger::new(design, Some(bug)))).await;
@@ -96,6 +97,7 @@ struct Ledger {
     bug: Option<Bug>,
     memory: Mutex<State>,
     disk: Mutex<State>,
+    restarts: u32,
     pool: Semaphore,
     /// With [`Design::Locking`], the prepared transaction has the only permit.
     lock: Semaphore,
@@ -132,6 +134,7 @@ enum Bug {
     PrepareIsVolatile,
     CommitIsVolatile,
     RecoveryCommitsAborted,
+    IdentityIsVolatile,
 }
 
 #[derive(Clone, Default)]
@@ -223,12 +226,16 @@ impl Resource for Ledger {
         names.push("of_another_program".to_owned());
         Ok(names)
     }
+
+    async fn identity(&self) -> Result<Option<String>, ResourceError> {
+        Ok(Some(format!("ledger {}", if self.has(Bug::IdentityIsVolatile) { self.restarts } else { 0 })))
+    }
 }
 
 impl Ledger {
     fn new(design: Design, bug: Option<Bug>) -> Self {
         let (pool, lock) = (Semaphore::new(8), Semaphore::new(1));
-        Self { design, bug, memory: Mutex::default(), disk: Mutex::default(), pool, lock }
+        Self { design, bug, memory: Mutex::default(), disk: Mutex::default(), restarts: 0, pool, lock }
     }
 
     fn total(&self) -> i64 {
@@ -238,7 +245,7 @@ impl Ledger {
 
     fn restart(self) -> Self {
         *self.state() = self.disk.lock().unwrap().clone();
-        self
+        Self { restarts: self.restarts + 1, ..self }
     }
 
     /// Removes a prepared transaction, and releases its lock. With `bug`, it removes any.

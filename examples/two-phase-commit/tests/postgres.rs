@@ -6,6 +6,7 @@ mod connections;
 mod contract;
 mod failover;
 mod guide;
+mod identity;
 mod plain;
 #[cfg(feature = "tls")]
 mod tls;

@@ -2,6 +2,7 @@
 
 use super::caller::{Caller, Order};
 use super::catalog::{COORDINATOR, Catalog, Origin};
+use super::identity::{IdentityGuard, NewIdentity};
 use super::link::{Answer, Calls, Failure, Link};
 use super::log::{Checkpoint, DecisionLog, Effects, Output, Started, split};
 use super::recovered::{Listing, RecoveredCommits};
@@ -25,7 +26,7 @@ use tokio::time::Instant;
 pub(super) enum Command {
     Commit { branches: Vec<Branch>, order: Order, reply: oneshot::Sender<Result<Committed, Error>> },
     InDoubt(oneshot::Sender<Vec<InDoubt>>),
-    Resolve(oneshot::Sender<Vec<InDoubt>>),
+    Resolve(oneshot::Sender<Result<(), Error>>),
     Close,
 }
 
@@ -44,8 +45,8 @@ pub(super) struct Driver {
     recovered: RecoveredCommits,
     /// Number of calls of `resolve`. Each needs listings that began after it.
     round: u64,
-    /// The calls of `resolve` that wait, with their rounds. Each gets the branches whose outcome is unknown.
-    resolvers: Vec<(u64, oneshot::Sender<Vec<InDoubt>>)>,
+    /// The calls of `resolve` that wait, with their rounds.
+    resolvers: Vec<(u64, oneshot::Sender<Result<(), Error>>)>,
 
     /// The log, unless the job in `disk` has it.
     log: Option<DecisionLog>,
@@ -53,6 +54,9 @@ pub(super) struct Driver {
     disk: JoinSet<(DecisionLog, io::Result<Vec<Output>>)>,
     /// The effects of the steps since the last job began. Their outputs wait for all records so far.
     batch: Effects,
+    identity_requests: mpsc::UnboundedReceiver<NewIdentity>,
+    /// The requests that have arrived since the last job began. A prepare waits for each.
+    new_identities: Vec<NewIdentity>,
     /// The time from which the log's mark may be advanced again.
     next_mark: Instant,
 
@@ -81,9 +85,11 @@ impl Driver {
         };
         let Started { log, catalog, core, incarnation, nodes, outputs } = started;
 
+        let (requests, identity_requests) = mpsc::unbounded_channel();
         let mut links = BTreeMap::new();
         for (&node, named) in nodes.iter().zip(&resources.all) {
-            links.insert(node, Link::new(node, named.clone(), Arc::clone(&catalog), options.timeout));
+            let guard = IdentityGuard::new(node, named.clone(), log.identity(node), requests.clone());
+            links.insert(node, Link::new(node, named.clone(), guard, Arc::clone(&catalog), options.timeout));
         }
         let recovered = RecoveredCommits::new(core.in_doubt(), &nodes);
         let mut driver = Self {
@@ -102,6 +108,8 @@ impl Driver {
             log: Some(log),
             disk: JoinSet::new(),
             batch: Effects::none(),
+            identity_requests,
+            new_identities: Vec::new(),
             next_mark: Instant::now() + MARK_INTERVAL,
             is_closing: false,
             failure,
@@ -148,6 +156,7 @@ impl Driver {
                 Some(job) = self.disk.join_next() => self.handle_written(job?)?,
                 Some(answer) = self.calls.join_next() => self.handle_answer(answer?),
                 timer = self.timers.fired() => self.handle_timer(timer),
+                Some(request) = self.identity_requests.recv() => self.new_identities.push(request),
                 command = commands.recv(), if has_handles => {
                     has_handles = command.is_some();
                     self.handle_command(command.unwrap_or(Command::Close));
@@ -353,13 +362,21 @@ impl Driver {
         if self.resolvers.is_empty() {
             return;
         }
+        for (round, reply) in mem::take(&mut self.resolvers) {
+            match self.links.values().find_map(|link| link.wrong_identity_since(round)) {
+                Some(error) => drop(reply.send(Err(Error::WrongIdentity(error.clone())))),
+                None => self.resolvers.push((round, reply)),
+            }
+        }
+
         let remembered = self.core.in_doubt().map(|in_doubt| in_doubt.transaction);
         let mut unfinished = self.links.values().flat_map(Link::unfinished).chain(remembered);
         if unfinished.all(|transaction| self.callers.contains_key(&transaction)) {
             let is_listed = |round| self.links.values().all(|link| link.listed_round >= Some(round));
             let done: Vec<_> = self.resolvers.extract_if(.., |(round, _)| is_listed(*round)).collect();
             for (_, reply) in done {
-                let _ = reply.send(self.in_doubt().into_iter().filter(|branch| branch.is_unknown).collect());
+                let branches: Vec<_> = self.in_doubt().into_iter().filter(|branch| branch.is_unknown).collect();
+                let _ = reply.send(if branches.is_empty() { Ok(()) } else { Err(Error::InDoubt { branches }) });
             }
         }
     }
@@ -377,9 +394,10 @@ impl Driver {
     fn write_batch(&mut self, is_last: bool) {
         let Some(mut log) = self.log.take() else { return };
         let batch = mem::take(&mut self.batch);
+        let identities = mem::take(&mut self.new_identities);
         let compacts = is_last || log.needs_compaction();
         let advances_mark = log.is_ahead_of_mark() && Instant::now() >= self.next_mark;
-        if batch.writes() == 0 && !compacts && !advances_mark {
+        if batch.writes() == 0 && identities.is_empty() && !compacts && !advances_mark {
             // All earlier records are durable.
             self.log = Some(log);
             return self.carry_out(split(batch).1);
@@ -390,7 +408,7 @@ impl Driver {
             self.next_mark = Instant::now() + MARK_INTERVAL;
         }
         self.disk.spawn_blocking(move || {
-            let mut outputs = log.write(batch, checkpoint);
+            let mut outputs = log.store_identities(identities).and_then(|()| log.write(batch, checkpoint));
             if advances_mark {
                 outputs = outputs.and_then(|outputs| log.advance_mark().map(|()| outputs));
             }

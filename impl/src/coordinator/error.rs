@@ -18,8 +18,8 @@ pub enum Error {
     Aborted {
         /// Name of the resource.
         resource: String,
-        /// The error of [`Resource::prepare`](super::Resource::prepare), or an [`std::io::Error`] after a timeout or
-        /// a panic.
+        /// The error of [`Resource::prepare`](super::Resource::prepare), a [`WrongIdentity`], or an
+        /// [`std::io::Error`] after a timeout or a panic.
         cause: ResourceError,
     },
     /// The coordinator has stopped while the decision to commit may have been on its way to the disk. When it is opened
@@ -52,12 +52,29 @@ pub enum Error {
         /// The branches.
         branches: Vec<InDoubt>,
     },
+    /// [`resolve`](super::Coordinator::resolve) cannot finish the transactions of a resource, because that reaches
+    /// other data. The coordinator runs on with the other resources.
+    #[error(transparent)]
+    WrongIdentity(WrongIdentity),
 }
 
 impl Error {
     pub(super) fn stopped(failure: &OnceLock<String>) -> Self {
         Self::Stopped { cause: failure.get().map_or("it is closed", String::as_str).to_owned() }
     }
+}
+
+/// A resource reports another [identity](super::Resource::identity) than the log has for its name.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{resource}` must reach {expected}, but {}; {MOVE}", mismatch(found.as_deref()))]
+#[non_exhaustive]
+pub struct WrongIdentity {
+    /// Name of the resource.
+    pub resource: String,
+    /// The identity in the log.
+    pub expected: String,
+    /// The identity that the resource reports, if any.
+    pub found: Option<String>,
 }
 
 /// A failure to open a coordinator. No resource has been called.
@@ -111,6 +128,13 @@ fn list(branches: &[InDoubt]) -> String {
     }
 }
 
+fn mismatch(found: Option<&str>) -> String {
+    match found {
+        Some(found) => format!("reaches {found}; correct its address, and start again"),
+        None => "reports no identity; implement `Resource::identity` for it".to_owned(),
+    }
+}
+
 /// Returns the message for an error of the log. The log's own advice for damage assumes that it is replicated.
 fn describe(error: &wal::Error) -> String {
     let problem = match error {
@@ -127,5 +151,7 @@ fn describe(error: &wal::Error) -> String {
 pub(super) const SETTLE_BY_HAND: &str = "if a later copy of the log exists, open that; otherwise commit each such \
                                          branch at its resource if your data shows that its transaction has committed \
                                          at another, and abort it if not";
+
+const MOVE: &str = "if its data has moved on purpose, add the resource under a new name";
 
 const MAX_NAMED_BRANCHES: usize = 8;

@@ -1,10 +1,11 @@
 //! The calls to one resource, and the transactions that it may hold.
 
-use super::ResourceError;
 use super::catalog::{Catalog, Origin};
 use super::error::SETTLE_BY_HAND;
+use super::identity::IdentityGuard;
 use super::recovered::Listing;
 use super::resource::{Call, Named, Prepare};
+use super::{ResourceError, WrongIdentity};
 use crate::two_phase::{Decision, TransactionId};
 use proofmark_core::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,7 @@ use tokio::time::{Instant, timeout_at};
 pub(super) struct Link {
     node: NodeId,
     pub(super) target: Named,
+    guard: Arc<IdentityGuard>,
     catalog: Arc<Catalog>,
     timeout: Duration,
     unfinished: BTreeMap<TransactionId, Unfinished>,
@@ -34,6 +36,8 @@ pub(super) struct Link {
     pub(super) unknown: BTreeSet<String>,
     /// Whether the last listing has failed. Only changes are logged.
     is_absent: bool,
+    /// The round in which the last listing began, and its error, if it has found another identity.
+    wrong_identity: Option<(u64, WrongIdentity)>,
 }
 
 #[derive(Default)]
@@ -62,10 +66,17 @@ pub(super) struct Failure {
 pub(super) type Calls = JoinSet<Answer>;
 
 impl Link {
-    pub(super) fn new(node: NodeId, target: Named, catalog: Arc<Catalog>, timeout: Duration) -> Self {
+    pub(super) fn new(
+        node: NodeId,
+        target: Named,
+        guard: Arc<IdentityGuard>,
+        catalog: Arc<Catalog>,
+        timeout: Duration,
+    ) -> Self {
         Self {
             node,
             target,
+            guard,
             catalog,
             timeout,
             unfinished: BTreeMap::new(),
@@ -74,13 +85,14 @@ impl Link {
             foreign: BTreeSet::new(),
             unknown: BTreeSet::new(),
             is_absent: false,
+            wrong_identity: None,
         }
     }
 
     pub(super) fn prepare(&mut self, transaction: TransactionId, work: Prepare, deadline: Instant, calls: &mut Calls) {
         self.unfinished.insert(transaction, Unfinished { is_asked: true, has_call: true, ..Unfinished::default() });
         let node = self.node;
-        let call = work(self.catalog.name(transaction, node));
+        let call = self.guard.before_prepare(work(self.catalog.name(transaction, node)));
         calls.spawn(async move { Answer::Vote { node, transaction, result: guarded(call, deadline).await } });
     }
 
@@ -110,10 +122,10 @@ impl Link {
         let node = self.node;
         let resource = Arc::clone(&self.target.resource);
         let name = self.catalog.name(transaction, node);
-        let call = match decision {
+        let call = self.guard.before_finish(match decision {
             Decision::Commit => resource.commit(name),
             Decision::Abort => resource.abort(name),
-        };
+        });
         let deadline = Instant::now() + self.timeout;
         calls.spawn(
             async move { Answer::Finish { node, transaction, decision, result: guarded(call, deadline).await } },
@@ -149,7 +161,7 @@ impl Link {
         self.finished_during_listing = Some(BTreeSet::new());
 
         let node = self.node;
-        let call = Arc::clone(&self.target.resource).prepared();
+        let call = self.guard.before_listing(Arc::clone(&self.target.resource).prepared());
         let deadline = Instant::now() + self.timeout;
         calls.spawn(async move { Answer::Listing { node, round, result: guarded(call, deadline).await } });
     }
@@ -162,14 +174,7 @@ impl Link {
         is_unknown: impl Fn(TransactionId) -> bool,
     ) -> Option<Listing> {
         let finished = self.finished_during_listing.take().unwrap_or_default();
-        match (&result, self.is_absent) {
-            (Err(Failure { cause, .. }), false) => {
-                tracing::warn!(resource = &*self.target.name, %cause, "cannot list the prepared transactions");
-            }
-            (Ok(_), true) => tracing::info!(resource = &*self.target.name, "the resource has returned"),
-            _ => {}
-        }
-        self.is_absent = result.is_err();
+        self.record_presence(round, result.as_ref().err().map(|failure| &failure.cause));
         let names = result.ok()?;
         self.listed_round = Some(round);
 
@@ -203,6 +208,11 @@ impl Link {
         self.listed_round.is_some() && !self.is_absent
     }
 
+    /// Returns the error of the last listing, if that began in this round or later, and has found another identity.
+    pub(super) fn wrong_identity_since(&self, round: u64) -> Option<&WrongIdentity> {
+        self.wrong_identity.as_ref().filter(|(began, _)| *began >= round).map(|(_, error)| error)
+    }
+
     /// Returns whether any listing has succeeded or failed.
     pub(super) fn was_tried(&self) -> bool {
         self.listed_round.is_some() || self.is_absent
@@ -217,6 +227,22 @@ impl Link {
     pub(super) fn prepared(&self) -> impl Iterator<Item = (TransactionId, Option<Decision>)> {
         let prepared = self.unfinished.iter().filter(|(_, unfinished)| unfinished.is_prepared);
         prepared.map(|(&transaction, unfinished)| (transaction, unfinished.decision))
+    }
+
+    /// Remembers how a listing has ended, and logs a change.
+    fn record_presence(&mut self, round: u64, failure: Option<&ResourceError>) {
+        let resource = &*self.target.name;
+        let wrong_identity = failure.and_then(|cause| cause.downcast_ref::<WrongIdentity>());
+        match failure {
+            Some(cause) if wrong_identity.is_some() && self.wrong_identity.is_none() => {
+                tracing::error!(resource, %cause, "the resource is not used");
+            }
+            Some(cause) if !self.is_absent => tracing::warn!(resource, %cause, "cannot list the prepared transactions"),
+            None if self.is_absent => tracing::info!(resource, "the resource has returned"),
+            _ => {}
+        }
+        self.is_absent = failure.is_some();
+        self.wrong_identity = wrong_identity.map(|error| (round, error.clone()));
     }
 
     /// Returns the transactions that this log has issued, and remembers the names that are foreign to this resource.

@@ -4,6 +4,10 @@
 //! in postcard's format. A catalog replaces the earlier ones, and records add to the earlier ones. Each start writes a
 //! catalog, in the same frame as the core's record of that start.
 //!
+//! An entry that stores identities of resources has the version 3, and is followed by a map from their nodes to them.
+//! These add to the earlier ones, and a snapshot has them all. A reader of version 2 thus refuses a log with an
+//! identity, instead of ignoring that.
+//!
 //! Two kinds of log do not prove that a transaction without a record has aborted. The frame of their next start
 //! records that, so that all later starts know it.
 //!
@@ -13,24 +17,28 @@
 //!   the frames do not show which transactions had begun by then. It also cannot tell whether it is a copy.
 
 use super::catalog::{COORDINATOR, Catalog};
+use super::identity::NewIdentity;
 use super::{Bug, OpenError, Options};
 use crate::two_phase::resources::{Config, Record, ResourceCoordinator};
 use crate::wal;
 use proofmark_core::{Core, Log, MemoryLog, NodeId, Wait};
 use proofmark_protocols::internal::cause;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
 pub(super) type Effects = proofmark_core::Effects<ResourceCoordinator>;
 pub(super) type Output = proofmark_core::Output<ResourceCoordinator>;
+type Identities = BTreeMap<NodeId, String>;
 
 /// An open log. All its methods block.
 pub(super) struct DecisionLog {
     wal: wal::Wal,
     catalog: Arc<Catalog>,
+    /// The identities of the resources, also of those that this run was not given.
+    identities: Identities,
     /// Size of the frames after the snapshot.
     frame_bytes: u64,
     /// Size of the snapshot.
@@ -70,6 +78,7 @@ struct Entry<C, R> {
 #[derive(Default)]
 struct Contents {
     catalog: Option<Catalog>,
+    identities: Identities,
     records: Vec<Record>,
     /// Whether the last run has been closed.
     is_closed: bool,
@@ -92,7 +101,7 @@ impl DecisionLog {
         for bytes in snapshot.iter().chain(&frames) {
             contents.add(bytes).map_err(|problem| OpenError::Format { directory: directory.into(), problem })?;
         }
-        let Contents { catalog, records, is_closed, is_version_1 } = contents;
+        let Contents { catalog, identities, records, is_closed, is_version_1 } = contents;
         let is_new = catalog.is_none();
         let random = || options.wal.file_system.random();
         let mut catalog = catalog.unwrap_or_else(|| Catalog::new(random()));
@@ -121,12 +130,13 @@ impl DecisionLog {
         let mut log = Self {
             wal: verified.repair()?,
             catalog: Arc::clone(&catalog),
+            identities,
             frame_bytes: frames.iter().map(|frame| frame.len() as u64).sum(),
             snapshot_bytes: snapshot.map_or(0, |snapshot| snapshot.len() as u64),
             segment_bytes: options.wal.segment_bytes.min(wal::MAX_SEGMENT_BYTES),
             is_ahead_of_mark: false,
         };
-        log.append_entry(Some(&catalog), &start)?;
+        log.append_frame(&encode(Some(&catalog), &start, false, &Identities::new()))?;
         log.wal.sync()?;
         if let Some(evidence) = stale_copy {
             tracing::warn!(
@@ -139,6 +149,28 @@ impl DecisionLog {
         // The log now records what it may lack, so these files can become the original.
         unless_full(log.wal.become_original(None).map(drop))?;
         Ok(Started { log, catalog, core, incarnation, nodes, outputs })
+    }
+
+    pub(super) fn identity(&self, node: NodeId) -> Option<String> {
+        self.identities.get(&node).cloned()
+    }
+
+    /// Makes the first identity of each resource durable, and then answers the requests.
+    pub(super) fn store_identities(&mut self, requests: Vec<NewIdentity>) -> io::Result<()> {
+        let mut new = Identities::new();
+        for request in requests.iter().filter(|request| !self.identities.contains_key(&request.node)) {
+            new.entry(request.node).or_insert_with(|| request.identity.clone());
+        }
+        if !new.is_empty() {
+            self.append_frame(&encode(None, &[], false, &new)).map_err(io::Error::other)?;
+            self.sync()?;
+            self.identities.append(&mut new);
+        }
+        for request in requests {
+            // The call may have timed out.
+            let _ = request.reply.send(self.identities[&request.node].clone());
+        }
+        Ok(())
     }
 
     /// Returns whether the frames outweigh the snapshot, so that the cost of compaction per record is constant.
@@ -160,7 +192,7 @@ impl DecisionLog {
     /// the disk is too full for it.
     pub(super) fn write(&mut self, batch: Effects, checkpoint: Option<Checkpoint>) -> io::Result<Vec<Output>> {
         let Some(checkpoint) = checkpoint else { return batch.release(self) };
-        let snapshot = encode(Some(&self.catalog), &checkpoint.records, checkpoint.is_last);
+        let snapshot = encode(Some(&self.catalog), &checkpoint.records, checkpoint.is_last, &self.identities);
         self.frame_bytes = 0;
         self.snapshot_bytes = snapshot.len() as u64;
         match self.wal.begin_snapshot().and_then(|writer| writer.write(&snapshot)) {
@@ -173,9 +205,8 @@ impl DecisionLog {
         }
     }
 
-    fn append_entry(&mut self, catalog: Option<&Catalog>, records: &[Record]) -> Result<(), wal::Error> {
-        let frame = encode(catalog, records, false);
-        self.wal.append(&frame)?;
+    fn append_frame(&mut self, frame: &[u8]) -> Result<(), wal::Error> {
+        self.wal.append(frame)?;
         self.frame_bytes += frame.len() as u64;
         self.is_ahead_of_mark = true;
         Ok(())
@@ -189,6 +220,12 @@ impl Contents {
                 postcard::from_bytes(entry).map(|(catalog, records)| Entry { catalog, records, is_last: false })
             }
             Some([VERSION, entry @ ..]) => postcard::from_bytes(entry),
+            Some([VERSION_WITH_IDENTITIES, entry @ ..]) => {
+                postcard::from_bytes(entry).map(|(entry, mut identities): (_, Identities)| {
+                    self.identities.append(&mut identities);
+                    entry
+                })
+            }
             _ => return Err("an entry has an unknown header".to_owned()),
         };
         let entry = entry.map_err(|error| format!("an entry cannot be decoded: {}", cause(&error)))?;
@@ -203,7 +240,7 @@ impl Contents {
 
 impl Log<Record> for DecisionLog {
     fn append(&mut self, records: &[Record]) -> io::Result<()> {
-        self.append_entry(None, records).map_err(io::Error::other)
+        self.append_frame(&encode(None, records, false, &Identities::new())).map_err(io::Error::other)
     }
 
     fn sync(&mut self) -> io::Result<()> {
@@ -225,9 +262,14 @@ fn core_config(resources: &[NodeId], options: &Options) -> Config {
     config
 }
 
-fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool) -> Vec<u8> {
-    let header = [MAGIC, &[VERSION]].concat();
-    postcard::serialize_with_flavor(&Entry { catalog, records, is_last }, header).expect("an entry can be encoded")
+fn encode(catalog: Option<&Catalog>, records: &[Record], is_last: bool, identities: &Identities) -> Vec<u8> {
+    let entry = Entry { catalog, records, is_last };
+    let encoded = if identities.is_empty() {
+        postcard::serialize_with_flavor(&entry, [MAGIC, &[VERSION]].concat())
+    } else {
+        postcard::serialize_with_flavor(&(entry, identities), [MAGIC, &[VERSION_WITH_IDENTITIES]].concat())
+    };
+    encoded.expect("an entry can be encoded")
 }
 
 /// Returns the reason why the files may be a copy, if there is one.
@@ -249,4 +291,5 @@ fn unless_full(result: Result<(), wal::Error>) -> Result<(), wal::Error> {
 
 const MAGIC: &[u8] = b"2PC";
 const VERSION: u8 = 2;
+const VERSION_WITH_IDENTITIES: u8 = 3;
 const TOO_MANY_RESOURCES: &str = "one log can have at most 65,535 names of resources";

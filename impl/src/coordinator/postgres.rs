@@ -9,7 +9,8 @@
 //! - The work may run `COMMIT`. The cursor is `WITH HOLD`, so a commit must evaluate it, and its query fails. All other
 //!   transactions of the session are read-only by default, so the work's later writes fail too.
 //! - A standby or another server lacks the prepared transactions. So each connection must reach a primary, with the
-//!   same database as the first connection.
+//!   same database as the first connection. That database is the resource's identity, which the coordinator compares
+//!   across restarts.
 //! - A cancelled wait for a synchronous standby ends with only a warning. That warning counts as an error.
 //! - A transaction can be finished on the primary while its standby has it prepared. So if a transaction is not found,
 //!   the call commits a write, which waits until the standby has all earlier records.
@@ -125,6 +126,14 @@ impl Postgres {
         result
     }
 
+    /// Returns the database that all connections reach. Only the first call may have to connect.
+    async fn identify(&self) -> Result<String, Error> {
+        if self.connector.identity().is_none() {
+            self.reserved.take().await?.release();
+        }
+        Ok(self.connector.identity().expect("the first connection sets the identity").to_owned())
+    }
+
     async fn list(&self) -> Result<Vec<String>, Error> {
         let connection = self.reserved.take().await?;
         let rows = connection.client().query_typed(LIST, &[]).await?;
@@ -152,6 +161,11 @@ impl Resource for Postgres {
 
     async fn prepared(&self) -> Result<Vec<String>, ResourceError> {
         Ok(self.list().await?)
+    }
+
+    /// Names the database and the system identifier of its server, which a standby shares.
+    async fn identity(&self) -> Result<Option<String>, ResourceError> {
+        Ok(Some(self.identify().await?))
     }
 }
 

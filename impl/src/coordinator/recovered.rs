@@ -1,4 +1,4 @@
-//! The commits of earlier runs, and the guard against swapped addresses.
+//! The commits of earlier runs, and the guard against swapped addresses of resources without a stored identity.
 //!
 //! A resource confirms the commit of a transaction that it does not have. If its address has changed to that of another
 //! server, the commit would end while its branch is prepared: `resolve` would not wait for it, and only the bounded

@@ -34,6 +34,19 @@ pub trait Resource: Send + Sync + 'static {
 
     /// Returns the names of the transactions that are prepared. It may include those of other programs.
     fn prepared(&self) -> impl Future<Output = Result<Vec<String>, ResourceError>> + Send;
+
+    /// Returns a text that tells this resource's data from any other, such as an ID that is stored with the data. It
+    /// must stay the same across restarts, failovers and changes of the address. Errors show it, so it is no secret.
+    ///
+    /// The coordinator stores it before the first `prepare`, and makes no other call while the resource reports another
+    /// one. It asks before its first call and before each listing, not before each transaction. So a resource that
+    /// connects again must itself refuse a server with another identity than it has reported.
+    ///
+    /// The default is `None`, with which the coordinator cannot notice a wrong address. A resource that wraps another
+    /// must pass this call on.
+    fn identity(&self) -> impl Future<Output = Result<Option<String>, ResourceError>> + Send {
+        async { Ok(None) }
+    }
 }
 
 /// Any error of a [`Resource`].
@@ -52,7 +65,8 @@ impl Resources {
     }
 
     /// Adds a resource. The log knows it by its name, so that must stand for the same data after each restart. The
-    /// order of the resources does not matter.
+    /// coordinator checks that if the resource has an [identity](Resource::identity). The order of the resources does
+    /// not matter.
     pub fn add<R: Resource>(&mut self, name: &str, resource: R) -> Participant<R> {
         let participant = Participant { name: name.into(), resource: Arc::new(resource) };
         self.all.push(participant.named());
@@ -135,6 +149,7 @@ pub(super) trait AnyResource: Send + Sync {
     fn commit(self: Arc<Self>, transaction: String) -> Call<()>;
     fn abort(self: Arc<Self>, transaction: String) -> Call<()>;
     fn prepared(self: Arc<Self>) -> Call<Vec<String>>;
+    fn identity(self: Arc<Self>) -> Call<Option<String>>;
 }
 
 impl<R: Resource> AnyResource for R {
@@ -148,6 +163,10 @@ impl<R: Resource> AnyResource for R {
 
     fn prepared(self: Arc<Self>) -> Call<Vec<String>> {
         Box::pin(async move { Resource::prepared(&*self).await })
+    }
+
+    fn identity(self: Arc<Self>) -> Call<Option<String>> {
+        Box::pin(async move { Resource::identity(&*self).await })
     }
 }
 

@@ -136,6 +136,7 @@ pub(super) async fn dropped_calls<R: Resource>(subject: &Subject<'_, R>) -> Chec
 /// Each restart directly follows the call that it tests, since a later call could sync that one's writes.
 pub(super) async fn durability<R: Resource>(subject: Subject<'_, R>, restart: &dyn RestartFunction<R>) -> Checked {
     subject.begin_check();
+    let identity = subject.identity().await?;
     let committed = subject.prepare(Promise::Prepares).await?;
     let subject = subject.restart(restart).await?;
     subject.expect_listed(&committed, Promise::PreparesDurably).await?;
@@ -155,6 +156,11 @@ pub(super) async fn durability<R: Resource>(subject: Subject<'_, R>, restart: &d
     let subject = subject.restart(restart).await?;
     subject.abort(&aborted, Promise::AbortsDurably).await?;
     subject.expect_total(Promise::AbortsDurably).await?;
+
+    let found = subject.identity().await?;
+    if found != identity {
+        return Err(subject.violation(Promise::KeepsIdentity, format!("it was {identity:?}, and is now {found:?}")));
+    }
     subject.sweep().await
 }
 

@@ -21,6 +21,7 @@ pub(super) enum Promise {
     PreparesDurably,
     CommitsDurably,
     AbortsDurably,
+    KeepsIdentity,
 }
 
 impl Promise {
@@ -44,6 +45,7 @@ impl Promise {
             Self::PreparesDurably => "a prepared transaction survives a restart",
             Self::CommitsDurably => "a commit survives a restart",
             Self::AbortsDurably => "an abort survives a restart",
+            Self::KeepsIdentity => "`identity` stays the same after a restart",
         }
     }
 }

@@ -195,6 +195,10 @@ impl<'a, R: Resource> Subject<'a, R> {
         self.repeat_quietly("prepared()", promise, || self.resource.prepared()).await
     }
 
+    pub(super) async fn identity(&self) -> Checked<Option<String>> {
+        self.repeat_quietly("identity()", Promise::KeepsIdentity, || self.resource.identity()).await
+    }
+
     /// Runs one call, and records its result.
     pub(super) async fn call<T>(
         &self,

@@ -52,6 +52,10 @@ impl Connector {
         &self.config
     }
 
+    pub(super) fn identity(&self) -> Option<&str> {
+        self.identity.get().map(String::as_str)
+    }
+
     pub(super) fn timeout(&self) -> Duration {
         self.config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT)
     }
@@ -156,7 +160,7 @@ pub(super) const SETTINGS: &str = "SET default_transaction_read_only = on; \
         CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false); \
     SELECT set_config('lock_timeout', '10s', false) WHERE current_setting('lock_timeout') = '0'";
 
-/// `initdb` chooses the system identifier, and standbys inherit it.
+/// `initdb` chooses the system identifier, and standbys inherit it. Logs store this text, so it must never change.
 const IDENTITY: &str = "SELECT format('the database %s of the system %s', current_database(), system_identifier) \
     FROM pg_catalog.pg_control_system()";
 

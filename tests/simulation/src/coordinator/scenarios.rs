@@ -298,7 +298,7 @@ async fn logs_of_versions_1_and_2_open_and_other_contents_are_refused() {
         }
     }
 
-    for frame in [b"x = 1".as_slice(), b"2PC\x03\0\0\0", b"2PC\x01\x01", b"2PC\x02\0\0"] {
+    for frame in [b"x = 1".as_slice(), b"2PC\x04\0\0\0\0", b"2PC\x03\0\0\0", b"2PC\x01\x01", b"2PC\x02\0\0"] {
         assert!(matches!(Bank::open(&disk_with(frame), [("east", &east)]).await, Err(OpenError::Format { .. })));
     }
 }
