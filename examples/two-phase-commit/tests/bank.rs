@@ -28,6 +28,7 @@ fn transfers_are_atomic_when_the_coordinator_and_the_servers_are_killed() {
         bank.kill(&mut program);
         bank.audit();
     }
+    bank.assert_printed_statement_settles_a_branch();
     bank.assert_wrong_databases_are_refused();
 }
 
@@ -81,6 +82,29 @@ impl Bank {
         assert!(mistyped.output().contains(expected), "{}", mistyped.output());
     }
 
+    /// The first branch is in doubt, since its name has this log's ID and an unknown run. The second is of another log.
+    fn assert_printed_statement_settles_a_branch(&mut self) {
+        let mut program = self.start_transfers();
+        let mut name = Vec::new();
+        wait_until("a prepared transaction", || {
+            name = self.servers[0].psql().args(["-c", "SELECT gid FROM pg_prepared_xacts"]).output().unwrap().stdout;
+            !name.is_empty()
+        });
+        self.kill(&mut program);
+        self.audit();
+
+        for log in [str::from_utf8(&name[..20]).unwrap(), "2pc_0000000000000000"] {
+            let west = &self.servers[1];
+            west.execute(&format!("BEGIN; PREPARE TRANSACTION '{log}_0000000000000000_0_1'"));
+            let mut refused = self.start(0);
+            assert!(!refused.wait().success());
+            let output = refused.output();
+            let statements = output.lines().find_map(|line| line.strip_prefix("  in west: ")).expect(&output);
+            west.execute(statements.split_once(" or ").unwrap().1);
+            self.audit();
+        }
+    }
+
     fn assert_wrong_databases_are_refused(&self) {
         let [east, west] = &self.servers;
         let refusal = |other: String| {
@@ -94,6 +118,12 @@ impl Bank {
 
         let output = refusal(west.url().replace("/west", "/postgres"));
         assert!(output.contains("east has transfers, but postgres has no accounts"), "{output}");
+
+        // The other server has a database of the same name, with the same tables.
+        east.execute("CREATE DATABASE west TEMPLATE east");
+        let output = refusal(east.url().replace("/east", "/west"));
+        assert!(output.contains("the URL of west must lead to the database west of the system "), "{output}");
+
         west.execute("UPDATE accounts SET balance = balance + 1 WHERE id = 0");
         let output = refusal(west.url());
         assert!(output.contains("the total is 200001, not 200000"), "{output}");

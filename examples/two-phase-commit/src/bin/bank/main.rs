@@ -5,7 +5,9 @@ mod accounts;
 use accounts::{ACCOUNTS, BALANCE};
 use proofmark_impl::coordinator::postgres::tokio_postgres::{Client, Config};
 use proofmark_impl::coordinator::postgres::{self, Postgres};
-use proofmark_impl::coordinator::{Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
+use proofmark_impl::coordinator::{
+    Coordinator, Error, Options, Participant, Resource, ResourceError, Resources, WrongIdentity,
+};
 use std::process::ExitCode;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -31,12 +33,19 @@ async fn run() -> Result<(), ResourceError> {
 
     let databases = [Database::connect(first).await?, Database::connect(second).await?];
     open_accounts(&databases).await?;
+    let names = databases.each_ref().map(|database| database.name.clone());
     let mut resources = Resources::new();
     let banks = databases.map(|database| resources.add(&database.name, Postgres::new(database.config)));
 
     let coordinator = Coordinator::open(directory, &resources, Options::default()).await?;
-    coordinator.resolve().await?;
-    check_no_lost_log(&banks).await?;
+    match coordinator.resolve().await {
+        Ok(()) | Err(Error::InDoubt { .. }) => check_nothing_is_prepared(&banks, &names).await?,
+        // The names of this program's resources are fixed, so it moves to new databases with a new log.
+        Err(Error::WrongIdentity(WrongIdentity { resource, expected, .. })) => {
+            return Err(format!("the URL of {resource} must lead to {expected}; {MOVE}").into());
+        }
+        Err(error) => return Err(error.into()),
+    }
     checked_total(&banks).await?;
 
     let mut clients = JoinSet::new();
@@ -95,15 +104,17 @@ async fn checked_total(banks: &[Participant<Postgres>; 2]) -> Result<i64, Resour
     Ok(total)
 }
 
-/// A coordinator leaves the branches of other logs alone. This program is the only one that moves this money, so such a
-/// branch shows that the directory is not the one of its earlier runs.
-async fn check_no_lost_log(banks: &[Participant<Postgres>]) -> Result<(), ResourceError> {
-    for bank in banks {
-        if let Some(name) = bank.resource().prepared().await?.first() {
-            return Err(format!("{name} is still prepared; give the directory of the run that has begun it").into());
+/// A coordinator leaves a branch alone if its log does not prove the outcome. This program is the only one that moves
+/// this money, so such a branch shows that the directory is not the one of its earlier runs, or is an old copy.
+async fn check_nothing_is_prepared(banks: &[Participant<Postgres>], names: &[String]) -> Result<(), ResourceError> {
+    let mut statements = Vec::new();
+    for (bank, database) in banks.iter().zip(names) {
+        for branch in bank.resource().prepared().await? {
+            let branch = branch.replace('\'', "''");
+            statements.push(format!("  in {database}: COMMIT PREPARED '{branch}'; or ROLLBACK PREPARED '{branch}';"));
         }
     }
-    Ok(())
+    if statements.is_empty() { Ok(()) } else { Err(format!("{SETTLE}\n{}", statements.join("\n")).into()) }
 }
 
 async fn make_transfers(
@@ -130,5 +141,10 @@ async fn make_transfers(
 }
 
 const USAGE: &str = "usage: bank DIRECTORY DATABASE_URL DATABASE_URL NUMBER_OF_TRANSFERS";
+const SETTLE: &str = "a transfer is still prepared; give the directory of the run that has begun it.
+If that is lost, run one statement of each line below in psql. The branches of one transfer have the same name up to
+the last underscore, and need the same outcome. Commit a branch if the other database has committed its transfer, as
+its table `transfers` shows, and roll it back if not.";
+const MOVE: &str = "correct it, or give a new directory if you have moved the database after a finished run";
 const CLIENTS: usize = 8;
 const PAUSE_AFTER_ABORT: Duration = Duration::from_millis(100);
