@@ -238,6 +238,22 @@ async fn a_stored_log_without_identities_gets_them_at_its_next_transaction() {
     }
 }
 
+/// The identity of `east` is in the log's snapshot, and that of `west` in a frame.
+#[tokio::test]
+async fn a_stored_log_has_the_identities_of_its_resources() {
+    let [east, west, staging] = ["server 1", "server 2", "server 3"].map(Server::named);
+    for (first, second, expected) in [(&staging, &west, "server 1"), (&east, &staging, "server 2")] {
+        let directory = stored_log("461b7f3b");
+        assert_eq!(Bank::open(directory.path(), first, second).await.assert_refused().await.expected, expected);
+    }
+
+    let west = Server::named("server 2");
+    west.data().prepared.insert("2pc_62a0ef0c514d8bc4_91f029d8825440ba_0_2".to_owned(), 70);
+    let directory = stored_log("461b7f3b");
+    Bank::open(directory.path(), &east, &west).await.coordinator.resolve().await.unwrap();
+    assert_eq!((west.balance(), staging.data().calls), (70, 0));
+}
+
 /// Returns a copy of the log in `tests/data` that this commit has written.
 fn stored_log(commit: &str) -> tempfile::TempDir {
     let copy = tempfile::tempdir().unwrap();
