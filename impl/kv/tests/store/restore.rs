@@ -147,7 +147,7 @@ async fn the_delay_of_the_locks_lasts_from_the_preparation_until_a_start_names_a
     for (flags, expected) in [("", minutes(50)), ("--restore-lock-delay 30m", minutes(30)), ("", minutes(30))] {
         let mut node = shell.start(&format!("{serve} {flags}"));
         let left = restore_delay(&at).await;
-        assert!((expected - minutes(5)..=expected).contains(&left), "{flags}: {left:?}");
+        assert!(left <= expected && left + minutes(5) > expected, "{flags}: {left:?}");
         node.stop(Signal::KILL).await;
     }
 }

@@ -160,15 +160,28 @@ async fn a_snapshot_file_keeps_its_need_for_roles() {
 async fn a_restored_directory_keeps_its_lineage_and_its_need_for_roles() {
     let at = address();
     let shell = Shell::new(std::slice::from_ref(&at));
-    let mut tar = std::process::Command::new("tar");
-    tar.arg("-xzf").arg(sample("lineage/restored-with-roles.tgz")).current_dir(shell.directory.path());
-    assert!(tar.status().unwrap().success());
+    extract(&sample("lineage/restored-with-roles.tgz"), shell.directory.path());
 
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir .");
     shell.run(&format!("{serve} --copy-is-current"), 0).await;
     assert!(shell.run(&serve, 2).await.contains("belongs to a cluster with roles"));
     let node = shell.start(&format!("{serve} --roles-insecure"));
     assert_has_lineage(&shell, &connect(&at, &node).await, "blue", 0x93e_8843).await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_directory_keeps_its_need_for_tls_and_its_delay_of_locks() {
+    let at = address();
+    let shell = Shell::new(std::slice::from_ref(&at));
+    extract(&sample("remembered/tls-and-lock-delay.tgz"), shell.directory.path());
+
+    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir .");
+    shell.run(&format!("{serve} --copy-is-current"), 0).await;
+    assert!(shell.run(&serve, 2).await.contains("belongs to a node with TLS"));
+    let node = shell.start(&format!("{serve} --insecure"));
+    assert_has_lineage(&shell, &connect(&at, &node).await, "green", 0x93e_8843).await;
+    assert_eq!(crate::restore::restore_delay(&at).await.as_secs().div_ceil(600), 5, "50 minutes are stored");
 }
 
 /// Compares a store with the samples in `lineage`, which have one key and one lock with data.
@@ -225,8 +238,12 @@ pub(crate) fn unpack(name: &str, here: &Path) {
     if source.is_dir() {
         return copy_folder(&source, &here.join("data/node-1"));
     }
-    let status = std::process::Command::new("tar").arg("-xzf").arg(source).current_dir(here).status();
-    assert!(status.expect("the test needs `tar`").success(), "{name}");
+    extract(&source, here);
+}
+
+fn extract(archive: &Path, here: &Path) {
+    let status = std::process::Command::new("tar").arg("-xzf").arg(archive).current_dir(here).status();
+    assert!(status.expect("the test needs `tar`").success(), "{}", archive.display());
 }
 
 /// Starts a node, and returns its contents and the results of some writes. A second start must find the same keys. Only
