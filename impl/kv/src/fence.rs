@@ -63,7 +63,7 @@ impl Fence {
         if let Some(holder) = &holder {
             fence = fence.for_lock(&holder.lock, holder.issuer);
         } else if let Some(lock) = holder::lock_of(sequencer) {
-            fence.check_lock(&lock).map_err(|error| failure(&error))?;
+            fence = fence.for_lock_name(&lock);
         }
 
         let inside = match fence.enter(sequencer) {

@@ -3,11 +3,8 @@
 //! A holder can be paused between its last look at the lock and its write, for longer than any lease. So the resource
 //! itself must reject a sequencer that is less than one that it has seen, and do so atomically with the write.
 //!
-//! The file of a [`Fence`] has 48 bytes: `proofmark-fence-1`, a space, the sequencer in 20 digits, a space, the CRC-32
-//! of its 8 little-endian bytes in 8 hex digits, and a line feed. An empty file counts as missing.
-//!
-//! A fence that [knows its lock](Fence::for_lock) has a second file, whose name ends in `.owner`. It contains
-//! `proofmark-fence-owner-1`, a space, the [`Issuer`] as text, a space, the lock's name, and a line feed.
+//! The file of a [`Fence`] has the greatest sequencer. If the fence [knows its lock](Fence::for_lock), the same file
+//! names that lock and its cluster, so they follow a rename or a copy. An empty file counts as missing.
 //!
 //! ```
 //! use proofmark_impl::locks::fence::{Fence, FenceError};
@@ -29,12 +26,14 @@
 //! ```
 
 mod owner;
+mod record;
 
 use super::service::{Bug, Issuer};
 use crate::Planted;
 use owner::Owner;
+use record::Record;
 use std::fs::{File, Metadata};
-use std::io::{self, Read, Seek, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// A fence in a file, which any number of threads and processes can share. Use one for each resource, and always with
@@ -42,7 +41,10 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug)]
 pub struct Fence {
     path: PathBuf,
-    owner: Option<Owner>,
+    /// The name of the caller's lock.
+    lock: Option<String>,
+    /// That lock's cluster.
+    issuer: Option<Issuer>,
 }
 
 /// Permission to use the resource. Until it is dropped, all other callers of [`Fence::enter`] wait.
@@ -77,7 +79,7 @@ pub enum FenceError {
     /// The file is not a fence, or is damaged. It was not changed.
     #[error("{0} is not the file of a fence, or is damaged; for a new fence, name a new file")]
     Format(PathBuf),
-    /// The file that names the fence's lock and cluster is damaged. Nothing was changed.
+    /// The file `FILE.owner`, in which an older fence names its lock and cluster, is damaged. Nothing was changed.
     #[error("{0} does not name the owner of a fence; move it away, and the next holder becomes the owner")]
     OwnerFormat(PathBuf),
     /// The file is missing or empty. It may have been lost, so the fence cannot tell whether a sequencer is stale.
@@ -104,31 +106,21 @@ pub enum FenceError {
 impl Fence {
     /// Returns the fence in a file.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into(), owner: None }
+        Self { path: path.into(), lock: None, issuer: None }
     }
 
     /// Returns the same fence for the holders of a lock in a cluster. The first one that enters records both. From then
     /// on, other locks are refused, and so are other clusters, except restores of the same one.
     #[must_use]
     pub fn for_lock(self, name: &str, issuer: Issuer) -> Self {
-        Self { owner: Some(Owner { lock: name.to_owned(), issuer }), ..self }
+        Self { issuer: Some(issuer), ..self.for_lock_name(name) }
     }
 
-    /// Checks the name of a lock for a holder that does not know its cluster, and so cannot call [`Self::for_lock`].
-    ///
-    /// # Errors
-    /// If the fence belongs to a lock of another name, or its owner cannot be read.
-    pub fn check_lock(&self, name: &str) -> Result<(), FenceError> {
-        // The owner of an earlier fence in this place does not count.
-        if !self.path.metadata().is_ok_and(|metadata| metadata.len() > 0) {
-            return Ok(());
-        }
-        match Owner::read(&self.path)? {
-            Some(Owner { lock, issuer }) if lock != name => {
-                Err(FenceError::OtherLock { path: self.path.clone(), lock, issuer })
-            }
-            _ => Ok(()),
-        }
+    /// Returns the same fence for a holder that does not know its cluster. It is refused if the fence belongs to a lock
+    /// of another name, and does not become the owner.
+    #[must_use]
+    pub fn for_lock_name(self, name: &str) -> Self {
+        Self { lock: Some(name.to_owned()), issuer: None, ..self }
     }
 
     /// Waits until nobody is inside, and admits a sequencer unless it is stale. It is durable before this returns.
@@ -151,51 +143,59 @@ impl Fence {
     fn admit(&self, sequencer: u64, may_create: bool) -> Result<Inside, FenceError> {
         let failed = |error| FenceError::Io(self.path.clone(), error);
         let missing = || FenceError::Missing(self.path.clone());
-        let (mut file, text) = match self.lock(may_create) {
+        let not_a_fence = || FenceError::Format(self.path.clone());
+        let (file, metadata) = match self.lock(may_create) {
             Err(error) if error.kind() == io::ErrorKind::NotFound && !may_create => return Err(missing()),
             result => result.map_err(failed)?,
         };
-        let greatest = parse(&text).filter(|_| file.metadata().is_ok_and(|metadata| metadata.is_file()));
-        let greatest = greatest.ok_or_else(|| FenceError::Format(self.path.clone()))?;
-        let is_new = text.is_empty();
-        if is_new && !may_create {
-            return Err(missing());
-        }
+        let stored = match metadata.len() {
+            // A pipe or a terminal would block.
+            _ if !metadata.is_file() => return Err(not_a_fence()),
+            0 if may_create => None,
+            0 => return Err(missing()),
+            _ => Some(Record::read(&file).map_err(failed)?.ok_or_else(not_a_fence)?),
+        };
 
-        // The owner of an earlier fence in this place does not count.
-        let recorded = if is_new || self.owner.is_none() { None } else { Owner::read(&self.path)? };
-        if let (Some(owner), Some(recorded)) = (&self.owner, &recorded)
-            && !owner.may_follow(recorded, sequencer, greatest)
-        {
-            let Owner { lock, issuer } = recorded.clone();
-            return Err(FenceError::OtherLock { path: self.path.clone(), lock, issuer });
+        let Record { greatest, mut owner } = stored.clone().unwrap_or_default();
+        if stored.is_some() && owner.is_none() && self.lock.is_some() {
+            owner = Owner::read_beside(&self.path)?;
         }
+        let next = Record { greatest: sequencer, owner: self.next_owner(owner, sequencer, greatest)? };
         Mark::new(greatest).admit(sequencer)?;
 
-        if is_new || self.owner.as_ref().is_some_and(|owner| owner.adds_to(recorded.as_ref())) {
-            Owner::record(self.owner.as_ref(), &self.path)?;
+        if stored.is_none() {
+            Owner::remove_beside(&self.path)?;
             sync_directory(&self.path).map_err(failed)?;
         }
-        if is_new || greatest != sequencer {
-            file.rewind().and_then(|()| file.write_all(line(sequencer).as_bytes())).map_err(failed)?;
+        if stored.as_ref() != Some(&next) {
+            next.write(&file, stored.as_ref()).map_err(failed)?;
         }
         // An earlier caller may have been killed between its write and its sync, so each caller syncs.
         file.sync_data().map_err(failed)?;
         Ok(Inside(file))
     }
 
-    /// Returns the locked file and its first bytes.
-    fn lock(&self, may_create: bool) -> io::Result<(File, Vec<u8>)> {
+    /// Returns the owner that the fence has after this caller, unless it belongs to another lock or cluster.
+    fn next_owner(&self, recorded: Option<Owner>, sequencer: u64, greatest: u64) -> Result<Option<Owner>, FenceError> {
+        let caller = self.lock.clone().zip(self.issuer).map(|(lock, issuer)| Owner { lock, issuer });
+        let Some(recorded) = recorded else { return Ok(caller) };
+        let is_other_lock = self.lock.as_ref().is_some_and(|lock| *lock != recorded.lock);
+        if is_other_lock || self.issuer.is_some_and(|issuer| !recorded.may_pass_to(issuer, sequencer, greatest)) {
+            let Owner { lock, issuer } = recorded;
+            return Err(FenceError::OtherLock { path: self.path.clone(), lock, issuer });
+        }
+        Ok(Some(caller.filter(|caller| caller.adds_to(&recorded)).unwrap_or(recorded)))
+    }
+
+    /// Returns the locked file.
+    fn lock(&self, may_create: bool) -> io::Result<(File, Metadata)> {
         loop {
             let file = File::options().read(true).write(true).create(may_create).truncate(false).open(&self.path)?;
             file.lock()?;
             let metadata = file.metadata()?;
             // During the wait, the file may have been deleted, and later holders may have passed its replacement.
             if is_at(&self.path, &metadata) {
-                let mut text = Vec::new();
-                // A pipe or a terminal would block.
-                (&file).take(metadata.len().min(64)).read_to_end(&mut text)?;
-                return Ok((file, text));
+                return Ok((file, metadata));
             }
         }
     }
@@ -240,19 +240,6 @@ impl Mark {
     }
 }
 
-/// Returns the contents of a fence's file. They have a fixed length, and are overwritten within one sector.
-fn line(sequencer: u64) -> String {
-    format!("{MAGIC}{sequencer:020} {:08x}\n", crc32fast::hash(&sequencer.to_le_bytes()))
-}
-
-fn parse(text: &[u8]) -> Option<u64> {
-    if text.is_empty() {
-        return Some(0);
-    }
-    let sequencer = str::from_utf8(text).ok()?.strip_prefix(MAGIC)?.get(..20)?.parse().ok()?;
-    (line(sequencer).as_bytes() == text).then_some(sequencer)
-}
-
 /// Returns whether a path leads to the open file with this metadata.
 #[cfg(unix)]
 fn is_at(path: &Path, open: &Metadata) -> bool {
@@ -272,5 +259,3 @@ fn sync_directory(file: &Path) -> io::Result<()> {
     let file = file.canonicalize()?;
     file.parent().filter(|_| cfg!(unix)).map_or(Ok(()), |directory| File::open(directory)?.sync_all())
 }
-
-const MAGIC: &str = "proofmark-fence-1 ";

@@ -221,7 +221,11 @@ async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     shell.run(&format!("{first} a {without_cluster}"), 0).await;
     shell.run(&format!("{first} a {fence}"), 0).await;
 
-    fs::remove_file(file).unwrap();
+    // The owner follows the file.
+    fs::rename(file, shell.directory.path().join("renamed")).unwrap();
+    let renamed = format!("-- '{PROGRAM}' fence renamed -- true");
+    assert_has(&shell.run(&format!("{first} b {renamed}"), 77).await, "renamed is the fence of lock \"a\"");
+    shell.run(&format!("{first} a {renamed}"), 0).await;
     shell.run(&format!("{second} b {fence}"), 0).await;
 }
 
