@@ -8,7 +8,7 @@ use std::sync::Mutex;
 
 /// The formats of versions 1 and 2. Never change them to make a test pass.
 const FROZEN: &str = include_str!("../../../tests/data/store/fence/report.fence");
-const FROZEN_2: &str = "proofmark-fence-2 00000000000000000007 000000ab-cd a report 5c206aa4\n";
+const FROZEN_2: &str = include_str!("../../../tests/data/store/fence/8e08cf60.fence");
 const FROZEN_OWNER: &str = include_str!("../../../tests/data/store/fence/report.fence.owner");
 const FROZEN_OWNER_WITH_LINEAGE: &str = include_str!("../../../tests/data/store/fence/lineage.fence.owner");
 
