@@ -10,6 +10,7 @@ use crate::locks::service;
 use crate::replicated::Bytes;
 use parking_lot::RwLock;
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 
 /// The rights of clients, by the DNS names in their certificates. A certificate has the rights of all its names.
@@ -94,7 +95,7 @@ impl Roles {
 impl Permissions {
     /// Checks a request as far as that is possible without the state of the store. So both branches of a transaction
     /// must be allowed, and a revocation needs the right to write all keys. A node also allows one if the lease has
-    /// only writable keys, and denies the use of a lease that has only other keys.
+    /// only writable keys, and denies the use of a lease that has any other key.
     ///
     /// # Errors
     /// [`Refusal::Denied`], with the first thing that is not allowed.
@@ -103,7 +104,7 @@ impl Permissions {
     }
 
     /// Checks a request, and returns it as the leader must get it: with the writable keys, if the state of the store
-    /// decides whether it is allowed.
+    /// decides whether it is allowed. A grant gets a random ID, unless the client may write all keys.
     ///
     /// # Errors
     /// As for [`Self::check`].
@@ -111,17 +112,22 @@ impl Permissions {
     pub fn restrict(&self, request: Arc<Request>) -> Result<Arc<Request>, Refusal> {
         let mut writable = None;
         self.require(|holder| {
-            let depends_on_state = match *request {
+            let is_restricted = match *request {
                 Request::LeaseRevoke(_) => holder.any_write().map(|()| true)?,
-                Request::Lock(service::Request::Write { .. }) => holder.check(&request).map(|()| true)?,
+                Request::LeaseGrant { .. } | Request::Lock(service::Request::Write { .. }) => {
+                    holder.check(&request).map(|()| true)?
+                }
                 _ => holder.check(&request).map(|()| !request.used_leases().is_empty())?,
             };
-            if depends_on_state && !holder.covers(Access::Write, &KeyRange::prefix("")) {
+            if is_restricted && !holder.covers(Access::Write, &KeyRange::prefix("")) {
                 writable = Some(holder.granted(Access::Write).cloned().collect());
             }
             Ok(())
         })?;
         let (Some(writable), Some((_, names))) = (writable, &self.0) else { return Ok(request) };
+        if let Request::LeaseGrant { ttl_ms } = *request {
+            return Ok(Arc::new(Request::LeaseGrantId { id: random_lease_id(), ttl_ms }));
+        }
         Ok(Arc::new(Request::Restricted(RestrictedRequest { names: names.join(", "), writable, request })))
     }
 
@@ -168,8 +174,11 @@ impl Holder<'_> {
             Request::SessionOpen
             | Request::SessionClose(_)
             | Request::LeaseGrant { .. }
-            | Request::LeaseGrantId { .. }
             | Request::LeaseKeepAlive(_) => self.any_write(),
+            // The ID may be that of an ended lease, to which another role is about to attach a key.
+            Request::LeaseGrantId { .. } => {
+                all_keys(Access::Write, "choose the ID of a lease without the right to write all keys; omit the ID")
+            }
             // A lease can have any key. After `restrict`, the leader looks at those that it has.
             Request::LeaseRevoke(_) => {
                 all_keys(Access::Write, "revoke a lease, which needs the right to write all keys")
@@ -262,6 +271,12 @@ impl Holder<'_> {
             Access::Write => &rights.write,
         })
     }
+}
+
+/// Returns an ID that no earlier lease has had, except by a negligible chance. The store's own counter can reach an ID
+/// that a client has chosen before. The result is below 2⁵³, so every reader of JSON gets it exactly.
+fn random_lease_id() -> u64 {
+    (1 << 52) | (RandomState::new().hash_one(()) >> 12)
 }
 
 /// The number of bytes of a key that a refusal shows.

@@ -3,7 +3,7 @@
 use super::body::Output;
 use super::decode::{Empty, Flag, Input, Int};
 use super::encode::Json;
-use super::error::{LEASE_EXISTS, LEASE_NOT_FOUND, Result, TIMEOUT, TTL_TOO_LARGE, wrong_response};
+use super::error::{Error, LEASE_EXISTS, LEASE_NOT_FOUND, Result, TIMEOUT, TTL_TOO_LARGE, wrong_response};
 use super::{Caller, RETRY};
 use hyper::body::Bytes;
 use proofmark_impl::kv::{ClientError, Request, Response};
@@ -48,11 +48,17 @@ impl Caller {
 
     /// Creates a lease, and returns its ID. For 0, that is a random positive number.
     pub(super) async fn new_lease(&self, wanted: i64, ttl: u64) -> Result<i64> {
+        let ttl_ms = ttl * 1_000;
+        if wanted != 0 {
+            return self.call(Request::LeaseGrantId { id: wanted.cast_unsigned(), ttl_ms }).await.map(|_| wanted);
+        }
+        // The gateway chooses the ID, so the client needs no right to choose one.
+        self.check(&Request::LeaseGrant { ttl_ms })?;
         loop {
-            let id = if wanted == 0 { (RandomState::new().hash_one(()) >> 1).max(1) } else { wanted.cast_unsigned() };
-            match self.call(Request::LeaseGrantId { id, ttl_ms: ttl * 1_000 }).await {
-                Err(error) if wanted == 0 && error.is(&LEASE_EXISTS) => {}
-                Err(error) if wanted == 0 && error.is(&TIMEOUT) => {
+            let id = (RandomState::new().hash_one(()) >> 1).max(1);
+            match self.gateway.client.call(Request::LeaseGrantId { id, ttl_ms }).await.map_err(Error::from) {
+                Err(error) if error.is(&LEASE_EXISTS) => {}
+                Err(error) if error.is(&TIMEOUT) => {
                     drop(self.discard_lease(id));
                     return Err(error);
                 }

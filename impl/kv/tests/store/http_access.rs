@@ -170,15 +170,21 @@ async fn a_denied_lock_leaves_nothing_and_a_role_revokes_the_leases_of_its_keys(
     let ask = async |tls: &Tls, path, body| exchange(&http, Some(tls), &post(path, "", &body)).await;
     let has_leases = async || ask(&ops, "lease/leases", json!({})).await.contains(r#""leases""#);
     let lock = |name: &str, lease: u8| json!({ "name": BASE64_STANDARD.encode(name), "lease": lease });
-    let grant = async |id: u8| ask(&app, "lease/grant", json!({ "ID": id, "TTL": 3600 })).await;
+    let grant = async |id: u8| ask(&ops, "lease/grant", json!({ "ID": id, "TTL": 3600 })).await;
     wait_until(async || grant(7).await.starts_with("HTTP/1.1 200")).await;
     assert_answer(&ask(&app, "lock/lock", lock("a/l", 7)).await, 200, "key");
     assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 7 })).await, 200, "header");
     assert_answer(&ask(&app, "lease/revoke", json!({ "ID": 7 })).await, 404, "lease not found");
+    assert_answer(&ask(&app, "lease/grant", json!({ "ID": 7, "TTL": 1 })).await, 403, "may not choose the ID");
     for name in ["b", "w/l", "r/l"] {
         assert_answer(&ask(&app, "lock/lock", lock(name, 0)).await, 403, "the certificate of app may not");
         assert!(!has_leases().await, "{name}");
     }
+
+    assert_answer(&ask(&app, "lease/grant", json!({ "ID": 0, "TTL": 3600 })).await, 200, "TTL");
+    assert_answer(&ask(&app, "lock/lock", lock("a/own", 0)).await, 200, "key");
+    let stranger = tls(&authority.issue("stranger"));
+    assert_answer(&ask(&stranger, "lease/grant", json!({ "TTL": 3600 })).await, 403, "has no role");
 
     assert_answer(&grant(8).await, 200, "TTL");
     assert_answer(&ask(&ops, "lock/lock", lock("r/l", 8)).await, 200, "key");

@@ -108,12 +108,18 @@ async fn a_role_revokes_a_lease_if_it_may_write_all_its_keys(protocol: Protocol)
 }
 
 #[tokio::test]
-async fn a_repeated_revocation_gets_its_first_answer() {
+async fn a_repeated_grant_or_revocation_gets_its_first_answer() {
     let authority = Authority::new();
     let cluster = cluster(&authority, Protocol::Raft, 1, true);
-    let lease = cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
+    cluster.leader().await;
     let a = connect(&authority, "a", cluster.nodes[&1].address()).await;
-    let revoke = Call { session: Some((open_session(&a).await, 1)), request: Arc::new(Request::LeaseRevoke(lease)) };
+    let session = open_session(&a).await;
+    let grant = Call { session: Some((session, 1)), request: Arc::new(Request::LeaseGrant { ttl_ms: 3_600_000 }) };
+    let granted = a.call(grant.clone()).await.unwrap();
+    assert_eq!(a.call(grant).await.unwrap(), granted);
+
+    let Ok(Ok(Response::Lease(lease))) = granted else { panic!("{granted:?}") };
+    let revoke = Call { session: Some((session, 2)), request: Arc::new(Request::LeaseRevoke(lease.id)) };
     for _ in 0..2 {
         assert_eq!(a.call(revoke.clone()).await.unwrap(), Ok(Ok(Response::Done)));
     }

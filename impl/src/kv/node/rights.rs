@@ -112,20 +112,17 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
 
     /// Returns the part of a request that its role does not allow, if any.
     ///
-    /// A role may renew a lease, or attach a key to it, unless the lease has only keys of others. If it needed all
-    /// keys, one foreign key would make a client lose its own.
+    /// A role may renew a lease, or attach a key to it, only if it may write all its keys. If one key were enough, a
+    /// role could keep the keys of a dead client alive, and nobody would notice.
     fn forbidden_action(&self, RestrictedRequest { writable, request, .. }: &RestrictedRequest) -> Option<String> {
         if let Request::Lock(service::Request::Write { ticket, .. }) = **request {
             let name = self.store().locks().lock_of(ticket)?;
             let is_writable = writable.iter().any(|range| range.contains(name.as_bytes()));
             return (!is_writable).then(|| "write the data of this lock".to_owned());
         }
-        let is_foreign = |lease: &u64| {
-            let keys = self.store().leases.keys(*lease);
-            !keys.is_empty() && writable.iter().all(|range| positions(&keys, range).is_empty())
-        };
+        let is_foreign = |lease: &u64| !are_all_within(&self.store().leases.keys(*lease), writable);
         let lease = request.used_leases().into_iter().find(is_foreign)?;
-        Some(format!("use lease {lease}, which has only keys that it may not write; grant a lease of its own"))
+        Some(format!("use lease {lease}, which has a key that it may not write; grant a lease of its own"))
     }
 }
 

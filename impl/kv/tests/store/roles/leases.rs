@@ -57,7 +57,32 @@ async fn many_revocations_and_writes_at_once_all_get_their_answers() {
 }
 
 #[tokio::test]
-async fn a_role_neither_renews_nor_joins_a_lease_that_has_only_keys_of_others() {
+async fn a_role_cannot_replace_the_empty_lease_of_another_by_a_shorter_one() {
+    let authority = Authority::new();
+    let cluster = cluster(&authority, Protocol::Raft, 1, true);
+    let [a, b] = ["a", "b"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
+    let grant = |id| Request::LeaseGrantId { id, ttl_ms: 3_600_000 };
+    // The store's counter is about to reach the ID that the operator chooses.
+    let chosen = cluster.client.lease_grant(HOUR).await.unwrap().id + 5;
+    cluster.client.call(grant(chosen)).await.unwrap();
+
+    for lease in [chosen, b.lease_grant(HOUR).await.unwrap().id] {
+        a.lease_revoke(lease).await.unwrap();
+        assert_denied(a.call(grant(lease)).await, "a may not choose the ID of a lease");
+        for _ in 0..5 {
+            let own = a.lease_grant(HOUR / 2).await.unwrap().id;
+            assert!(own < 1 << 53, "{own} is not exact in JSON");
+            a.put_with_lease("a/1", "", own).await.unwrap();
+        }
+        assert_eq!(b.put_with_lease("b/1", "", lease).await, Err(Rejection::LeaseNotFound(lease).into()));
+
+        cluster.client.call(grant(lease)).await.unwrap();
+        b.put_with_lease("b/1", "", lease).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_role_neither_renews_nor_joins_a_lease_that_has_a_key_of_another() {
     let authority = Authority::new();
     let cluster = cluster(&authority, Protocol::Raft, 1, true);
     let [a, b] = ["a", "b"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
@@ -79,14 +104,18 @@ async fn a_role_neither_renews_nor_joins_a_lease_that_has_only_keys_of_others() 
     }
     assert_eq!(cluster.client.revision().await, Ok(before));
 
-    // An operator can let both roles share the lease. Neither can then end it, and both can keep it alive.
+    // If the lease has keys of both roles, neither can shorten or prolong the life of the other's key.
     cluster.client.put_with_lease("a/shared", "", lease).await.unwrap();
+    for role in [&a, &b] {
+        assert_denied(role.lease_keep_alive(lease).await, "may not use lease");
+        assert_denied(role.lease_revoke(lease).await, "may not revoke");
+    }
+    cluster.client.lease_keep_alive(lease).await.unwrap();
+
+    b.delete_range(KeyRange::key("b/1")).await.unwrap();
     for request in requests {
         a.call(request).await.unwrap();
     }
-    b.lease_keep_alive(lease).await.unwrap();
-    assert_denied(a.lease_revoke(lease).await, "may not revoke");
-    assert_denied(b.lease_revoke(lease).await, "may not revoke");
 }
 
 #[tokio::test]
