@@ -14,7 +14,7 @@ use super::placement::Placement;
 use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
 use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, Trailer, warn_if_over_quota};
-use crate::kv::{Backup, Outcome, Rejection, Response, SnapshotResponse, Store};
+use crate::kv::{Backup, Outcome, Rejection, Request, Response, SnapshotResponse, Store};
 use crate::replicated::{self, Bytes};
 use pins::Pins;
 use proofmark_core::{NodeId, Time};
@@ -92,9 +92,17 @@ struct Download {
 }
 
 impl Backups {
-    /// Keeps a clone of a shard that this node leads.
-    pub(super) fn pin(&mut self, now: Time, attempt: AttemptId, shard: ShardId, store: Store) {
-        self.pins.insert(now, attempt, shard, store);
+    /// Returns whether a new backup or scan must wait, if the node is `pinning` the shards for so many of its kind.
+    pub(super) fn is_busy(&self, request: &Request, pinning: usize) -> bool {
+        match request {
+            Request::Scan(_) => self.scans.is_full(pinning),
+            _ => pinning >= MAX_PINNING,
+        }
+    }
+
+    /// Keeps a clone of a shard that this node leads, in a cluster with so many members.
+    pub(super) fn pin(&mut self, now: Time, attempt: AttemptId, shard: ShardId, store: Store, members: usize) {
+        self.pins.insert(now, attempt, shard, store, members);
     }
 
     /// Begins a download, and answers operation `id` with its first part.
@@ -385,5 +393,8 @@ fn not_found(id: u64) -> replicated::Response<Outcome> {
     replicated::Response::Done { id, output: Err(Rejection::SnapshotNotFound) }
 }
 
+/// The number of backups that wait for their clones at one node, at which more are refused as busy. It exceeds
+/// `DOWNLOADS`, since a client that retries leaves its earlier requests behind.
+const MAX_PINNING: usize = 8;
 /// The time after which a download repeats its messages.
 const REMINDER: Duration = Duration::from_millis(500);

@@ -10,6 +10,7 @@ use crate::kv::{self, Call, Rejection, Request, watches};
 use crate::replicated::Response;
 use proofmark_core::{NodeId, Time};
 use std::collections::BTreeMap;
+use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -133,6 +134,11 @@ impl Gateway {
         if let Some(reply) = reply {
             self.end(id, reply, step);
         }
+    }
+
+    /// Returns the number of pending requests of the same kind as this one.
+    pub(super) fn count_like(&self, request: &Request) -> usize {
+        self.calls.values().filter(|pending| discriminant(&*pending.call.request) == discriminant(request)).count()
     }
 
     /// Forgets and returns a pending request for a backup or a scan, which the node answers from the pinned clones.

@@ -326,7 +326,7 @@ impl Node {
     fn run_deferred_work(&mut self, step: &mut Step) {
         loop {
             for Pin { attempt, shard, store } in step.pins.drain(..) {
-                self.backups.pin(step.now, attempt, shard, store);
+                self.backups.pin(step.now, attempt, shard, store, self.placement.domains.len());
             }
             if let Some(item) = step.local.pop_front() {
                 self.handle_item(self.settings.id, item, step);
@@ -351,15 +351,19 @@ impl Node {
             return step.reply(Reply::Done { id, output: Err(Rejection::Members(problem.to_owned())) });
         }
         let shard = match &*call.request {
-            request if is_for_shards(request) => route(request, self.settings.shards),
             &Request::SnapshotPart { id: snapshot, offset } => {
                 return self.backups.part(step.now, id, snapshot, offset).send(step);
             }
             Request::Scan(scan) if scan.cursor.is_some() => {
                 return self.backups.scans.next(step.now, id, scan).send(step);
             }
-            Request::Scan(_) if self.backups.scans.is_full() => return step.reply(Reply::Busy { id }),
-            Request::Scan(_) => route(&Request::Snapshot, self.settings.shards),
+            request @ (Request::Snapshot | Request::Scan(_)) => {
+                if self.backups.is_busy(request, self.gateway.count_like(request)) {
+                    return step.reply(Reply::Busy { id });
+                }
+                route(&Request::Snapshot, self.settings.shards)
+            }
+            request if is_for_shards(request) => route(request, self.settings.shards),
             Request::Shards => {
                 return step.reply(Reply::Done { id, output: Ok(Response::Shards(Box::new(self.describe()))) });
             }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// The scans of a node's clients, by the attempts that have pinned their clones.
 ///
-/// Invariant: there are at most `MAX_SCANS`.
+/// Invariant: there are at most `MAX_SCANS`, together with those that wait in the gateway for their clones.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::kv::shards) struct Scans(BTreeMap<AttemptId, Scan>);
 
@@ -40,8 +40,9 @@ struct Waiting {
 }
 
 impl Scans {
-    pub(in crate::kv::shards) fn is_full(&self) -> bool {
-        self.0.len() >= MAX_SCANS
+    /// Returns whether there is no room for another scan, if so many still wait for their clones.
+    pub(super) fn is_full(&self, pinning: usize) -> bool {
+        self.0.len() + pinning >= MAX_SCANS
     }
 
     /// Begins a scan of pinned clones, and answers operation `id` with its first keys.
@@ -54,11 +55,6 @@ impl Scans {
         request: &ScanRequest,
     ) -> Outputs {
         let mut outputs = Outputs::default();
-        if self.is_full() {
-            outputs.broadcast(&nodes, attempt, &Body::Release);
-            outputs.replies.push(replicated::Response::Busy { id });
-            return outputs;
-        }
         let position = Position { shard: ShardId(0), key: request.range.key.clone() };
         let waiting = Some(Waiting { id, request: request.clone(), position });
         let scan = Scan { nodes, waiting, started: now, used: now, reminded: now };
@@ -180,6 +176,6 @@ fn name_of(attempt: AttemptId) -> (u64, u64) {
 }
 
 /// The number of scans at one node at which more are refused as busy.
-const MAX_SCANS: usize = 2;
-/// The time after which a scan ends, also if its client keeps asking. Its clones take room from backups.
+pub(super) const MAX_SCANS: usize = 2;
+/// The time after which a scan ends, also if its client keeps asking. Its clones take more and more memory.
 const MAX_DURATION: Duration = Duration::from_mins(10);

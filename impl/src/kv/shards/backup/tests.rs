@@ -22,8 +22,8 @@ impl Cluster {
         let mut this = Self { nodes: Default::default(), network: Vec::new(), replies: Vec::new(), now, rng };
         let holders: Vec<_> = (0..shards.len() as u16).map(|shard| NodeId(1 + shard % 2)).collect();
         for ((shard, store), holder) in (0..).map(ShardId).zip(shards).zip(&holders) {
-            this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, store.clone());
-            this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, Store::default());
+            this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, store.clone(), 3);
+            this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, Store::default(), 3);
         }
         this.step(0, |node| node.start(now, 1, attempt(0), holders, control, false));
         this
@@ -157,11 +157,11 @@ fn a_download_from_a_node_that_is_gone_ends_although_the_client_repeats_its_requ
 fn aborted_attempts_do_not_displace_the_clones_of_a_download() {
     let mut pins = Pins::default();
     let now = Time::default();
-    pins.insert(now, attempt(0), ShardId(0), Store::default());
+    pins.insert(now, attempt(0), ShardId(0), Store::default(), 1);
     pins.keep(now, attempt(0));
-    (1..100).for_each(|number| pins.insert(now + REMINDER, attempt(number), ShardId(0), Store::default()));
+    (1..100).for_each(|number| pins.insert(now + REMINDER, attempt(number), ShardId(0), Store::default(), 1));
     let kept: Vec<_> = (0..100).filter(|&number| pins.keep(now, attempt(number)).is_some()).collect();
-    assert_eq!((kept[0], kept.len()), (0, pins::ATTEMPTS));
+    assert_eq!((kept[0], kept.len()), (0, pins::ATTEMPTS_PER_MEMBER));
 }
 
 #[test]

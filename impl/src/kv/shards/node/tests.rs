@@ -4,6 +4,7 @@ mod arbitrary;
 mod cluster;
 mod contention;
 mod formats;
+mod scans;
 
 use super::*;
 use crate::Planted;
