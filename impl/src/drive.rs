@@ -83,6 +83,8 @@ mod rollback;
 mod storage;
 mod tasks;
 mod tcp;
+#[cfg(feature = "kv")]
+mod testimony;
 mod timers;
 mod tls;
 mod versions;
@@ -106,6 +108,8 @@ pub(crate) use roles::RoleUse;
 pub(crate) use storage::SideValue;
 pub use storage::{ClusterId, Identity, Storage};
 pub use tcp::{Tcp, TcpOptions};
+#[cfg(feature = "kv")]
+pub(crate) use testimony::Testimony;
 pub use tls::Tls;
 
 use crate::replicated::Service;

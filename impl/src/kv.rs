@@ -42,7 +42,7 @@ pub use client::{Client, ClientError, ClientOptions, Watcher};
 pub use node::{Config, Entry, Node, Timer};
 pub use protocol::{Consensus, LogSettings, Protocol};
 pub use salvage::{Copies, Salvaged, salvage};
-pub use serve::{RaftNode, ServeError, ServeOptions, Start, initialize, serve};
+pub use serve::{HTTP_LOCK_LEASE, RaftNode, ServeError, ServeOptions, Start, initialize, serve};
 pub use shards::{SalvageReport, SalvagedShard};
 pub use store::{Command, Limits, Store};
 

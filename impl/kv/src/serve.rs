@@ -37,7 +37,7 @@ pub(crate) struct Serve {
     /// Prepare the data directory of a new node, and exit; give the node's other settings too
     #[arg(long)]
     pub(crate) init: bool,
-    /// State that the node has not run since its data directory was copied or moved here, and exit
+    /// State that the node has not run elsewhere since its data directory was copied or moved here, and exit
     #[arg(long, conflicts_with = "init")]
     copy_is_current: bool,
     /// Read settings from this TOML file
@@ -98,7 +98,7 @@ pub(crate) struct Serve {
     /// Accepted as in etcd; a restore always marks the skipped revisions as compacted
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
-    /// Grant no lock for this long after a restore; give the old holders' longest lease (default: as before, or 10s)
+    /// Grant no lock for this long after a restore (default: as at the last start, or 10s, and 60s over HTTP)
     #[arg(long, value_name = "DUR", value_parser = parse_duration)]
     restore_lock_delay: Option<Duration>,
     /// Shortest time without a leader before an election
@@ -228,8 +228,8 @@ impl Serve {
                 format!("is now the directory of node {id}, and {} no longer starts;", original.display())
             }
             _ => format!(
-                "is now the directory of node {id}; its original is not here or cannot be changed, so delete that if it \
-                 exists, since it could still start and undo writes, and"
+                "is now the directory of node {id}, but its original could still start and undo writes; delete that if \
+                 it exists on another machine, under another name or beneath a mount point, and"
             ),
         };
         note(&format!("{} {result} start the node without --copy-is-current", directory.display()));

@@ -111,7 +111,8 @@ async fn greet<S: Service>(
             (Guest::Client(gate), pools.enter_client(is_operator).await?)
         };
         let addresses = shared.peers.lock().clone();
-        Ok((Welcome { version, cluster: shared.cluster, addresses, protocol: shared.protocol.clone() }, guest, slot))
+        let (protocol, incarnation) = (shared.protocol.clone(), shared.incarnation.get().copied());
+        Ok((Welcome { version, cluster: shared.cluster, addresses, protocol, incarnation }, guest, slot))
     };
     let admitted: io::Result<_> = admit.await;
     let answer = admitted.as_ref().map(|(welcome, ..)| welcome).map_err(ToString::to_string);

@@ -61,7 +61,7 @@ struct Directories {
     refusal: Option<String>,
 }
 
-type DirectoryIds = BTreeMap<NodeId, u64>;
+pub(super) type DirectoryIds = BTreeMap<NodeId, u64>;
 
 impl Admission {
     /// Checks the files beside the log, and only then repairs the log, which it returns too. It needs no free space, so

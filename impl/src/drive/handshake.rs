@@ -60,6 +60,10 @@ pub struct Welcome {
     pub addresses: Vec<String>,
     /// The node's consensus protocol.
     pub protocol: String,
+    /// The [incarnation](crate::replicated::Service::incarnation) of its cluster. It is unknown before the node has
+    /// applied an entry, and before version 5. It is sent only after a mark.
+    #[serde(skip)]
+    pub incarnation: Option<u64>,
 }
 
 impl Hello {
@@ -160,27 +164,41 @@ impl Hello {
 }
 
 impl Welcome {
-    /// Writes a node's answer, followed by its schema if it accepts the connection and has one.
+    /// Returns whether two nodes can belong to one cluster. Clusters with the same settings have the same ID.
+    pub fn may_share_cluster_with(&self, other: &Self) -> bool {
+        self.cluster == other.cluster && self.incarnation.zip(other.incarnation).is_none_or(|(own, other)| own == other)
+    }
+
+    /// Writes a node's answer. If it accepts the connection, its schema and its incarnation follow, if it has them.
     pub(super) async fn write(
         writer: &mut Writer,
         answer: Result<&Self, String>,
         schema: Option<&Schema>,
     ) -> io::Result<()> {
-        match schema {
-            Some(schema) if answer.is_ok() => writer.write(&(answer, SCHEMA_MARK, schema)).await,
-            _ => writer.write(&answer).await,
+        let Ok(welcome) = answer else { return writer.write(&answer).await };
+        let schema = schema.map(|schema| (SCHEMA_MARK, schema));
+        let incarnation = welcome.incarnation.map(|incarnation| (INCARNATION_MARK, incarnation));
+        match (schema, incarnation) {
+            (Some(schema), Some(incarnation)) => writer.write(&(answer, schema, incarnation)).await,
+            (Some(schema), None) => writer.write(&(answer, schema)).await,
+            (None, Some(incarnation)) => writer.write(&(answer, incarnation)).await,
+            (None, None) => writer.write(&answer).await,
         }
     }
 
     /// Reads a node's answer, which may be the reason for a rejection, and notes the node's schema.
     async fn read(wire: &mut Wire) -> io::Result<Result<Self, String>> {
         let frame = read_frame(&mut wire.reader).await?;
-        let (answer, rest) = take::<Result<Self, String>>(&frame)?;
-        if let Some(schema) = rest.strip_prefix(&SCHEMA_MARK) {
-            wire.schema = Some(take(schema)?.0);
+        let (mut answer, mut rest) = take::<Result<Self, String>>(&frame)?;
+        let Ok(welcome) = &mut answer else { return Ok(answer) };
+        check_protocol_name(&welcome.protocol)?;
+        if let Some(bytes) = rest.strip_prefix(&SCHEMA_MARK) {
+            let schema;
+            (schema, rest) = take(bytes)?;
+            wire.schema = Some(schema);
         }
-        if let Ok(welcome) = &answer {
-            check_protocol_name(&welcome.protocol)?;
+        if let Some(bytes) = rest.strip_prefix(&INCARNATION_MARK) {
+            welcome.incarnation = Some(take(bytes)?.0);
         }
         Ok(answer)
     }
@@ -216,6 +234,8 @@ const MAGIC: [u8; 4] = *b"PMRK";
 const MAGIC_WITH_PROTOCOL: [u8; 4] = *b"PMRP";
 /// The bytes between a node's answer and its schema.
 const SCHEMA_MARK: [u8; 4] = *b"PMSC";
+/// The bytes before its incarnation, which comes last.
+const INCARNATION_MARK: [u8; 4] = *b"PMIN";
 const FRAME_BYTES: usize = 64 << 10;
 /// The advice for a peer or a client that is too old.
 const UPGRADE_PATH: &str = "upgrade all nodes and clients to release f92a1dbb first, and then to this one";

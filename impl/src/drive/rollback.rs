@@ -42,7 +42,7 @@ pub(super) struct RollbackGuard {
 
 /// A state that a node's directory has reached durably.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Sighting {
+pub(super) struct Sighting {
     /// The ID of the directory. A second directory under the same node ID must not discredit the first.
     directory: u64,
     /// The number of earlier runs.
@@ -214,6 +214,13 @@ impl History {
         Err(Error::Outdated { directory: storage.directory.clone(), node: storage.identity.node, witness })
     }
 
+    /// Returns the states in which a peer's directory has been seen.
+    #[cfg(feature = "kv")]
+    pub(super) fn sightings_of(&self, peer: NodeId, directory: u64) -> impl Iterator<Item = Sighting> {
+        let sightings = [self.seen.get(&peer), self.reported.get(&peer)].into_iter().flatten().copied();
+        sightings.filter(move |sighting| sighting.directory == directory)
+    }
+
     fn begin(&mut self, run: Run) {
         self.runs.push_back(run);
         if self.runs.len() > KEPT_RUNS {
@@ -223,7 +230,7 @@ impl History {
     }
 
     /// Returns whether a sighting is part of the directory's history, which has reached `synced` by now.
-    fn includes(&self, sighting: Sighting, synced: Progress) -> bool {
+    pub(super) fn includes(&self, sighting: Sighting, synced: Progress) -> bool {
         let Some(index) = sighting.run.checked_sub(self.forgotten_runs) else {
             return self.runs.front().is_some_and(|oldest| sighting.synced <= oldest.start);
         };

@@ -257,6 +257,12 @@ impl Storage {
         self.new_settings = Some(SideValue::new(SideFile::Settings, settings));
     }
 
+    /// Returns the end of the log's frames.
+    #[cfg(feature = "kv")]
+    pub(super) fn end_of_log(&self) -> wal::Progress {
+        self.log.as_ref().map_or(0, Verified::end)
+    }
+
     pub(super) fn is_volatile(&self) -> bool {
         self.log.is_none()
     }

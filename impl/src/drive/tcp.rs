@@ -72,7 +72,7 @@ pub(super) struct Shared {
     pub(super) admission: Arc<Admission>,
     pub(super) versions: Arc<Versions>,
     pub(super) transfers: Mutex<Transfers>,
-    incarnation: OnceLock<u64>,
+    pub(super) incarnation: OnceLock<u64>,
 }
 
 /// The last ping of a peer.

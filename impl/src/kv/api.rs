@@ -138,7 +138,7 @@ pub enum Request {
     Restricted(RestrictedRequest),
     /// Return the cluster's [lineage](service::Issuer::lineage).
     Lineage,
-    /// Return the time for which this node still grants no lock after a restore. Its HTTP API asks for that.
+    /// Return the time for which this node's HTTP API must still grant no lock after a restore.
     RestoreDelay,
 }
 

@@ -35,8 +35,7 @@ pub struct Backup {
     pub(super) parts: usize,
     missing_shards: Vec<u16>,
     accepts_missing_shards: bool,
-    /// Whether the node that has saved the file had roles.
-    pub(super) had_roles: bool,
+    pub(super) safeguards: Safeguards,
     /// The number of revisions by which the store is ahead of the file.
     pub(super) skipped_revisions: u64,
 }
@@ -45,7 +44,15 @@ pub struct Backup {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 pub(super) struct Trailer {
     lineage: Option<u64>,
-    has_roles: bool,
+    safeguards: Safeguards,
+}
+
+/// The ways in which the node that saves a file restricts access. A restore needs them too.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub(super) struct Safeguards {
+    pub(super) has_roles: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_tls: bool,
 }
 
 /// The snapshots that clients are downloading from a node.
@@ -110,7 +117,7 @@ impl Backup {
             parts: 1,
             missing_shards: Vec::new(),
             accepts_missing_shards: false,
-            had_roles: trailer.has_roles,
+            safeguards: trailer.safeguards,
             skipped_revisions: 0,
         })
     }
@@ -215,13 +222,21 @@ impl Backup {
 
 impl Trailer {
     /// Returns the trailer for a store, or for the control group of one with shards.
-    pub(super) fn new(store: &Store, has_roles: bool) -> Self {
-        Self { lineage: store.lineage(), has_roles }
+    pub(super) fn new(store: &Store, safeguards: Safeguards) -> Self {
+        Self { lineage: store.lineage(), safeguards }
     }
 
     fn read(bytes: &[u8]) -> Result<Self, String> {
         let (lineage, rest) = take_if_present(bytes)?;
-        Ok(Self { lineage, has_roles: take_if_present(rest)?.0 })
+        let (has_roles, rest) = take_if_present(rest)?;
+        Ok(Self { lineage, safeguards: Safeguards { has_roles, has_tls: take_if_present(rest)?.0 } })
+    }
+}
+
+impl Safeguards {
+    /// Returns those that either node has.
+    pub(super) fn with(self, other: Self) -> Self {
+        Self { has_roles: self.has_roles || other.has_roles, has_tls: self.has_tls || other.has_tls }
     }
 }
 
@@ -231,8 +246,8 @@ impl Downloads {
     }
 
     /// Takes a snapshot, and returns its first part.
-    pub(super) fn start(&mut self, id: u64, now: Time, store: &Store, has_roles: bool) -> Outcome {
-        let encoder = Encoder::new(store, has_roles);
+    pub(super) fn start(&mut self, id: u64, now: Time, store: &Store, safeguards: Safeguards) -> Outcome {
+        let encoder = Encoder::new(store, safeguards);
         self.by_id.insert(id, Download { encoder, buffer: Vec::new(), offset: 0, used: now });
         self.part(id, 0, now)
     }
@@ -277,8 +292,8 @@ impl Default for Downloads {
 }
 
 /// Returns the contents of a snapshot file.
-pub(super) fn encode(store: &Store, has_roles: bool) -> Vec<u8> {
-    let (mut encoder, mut file) = (Encoder::new(store, has_roles), Vec::new());
+pub(super) fn encode(store: &Store, safeguards: Safeguards) -> Vec<u8> {
+    let (mut encoder, mut file) = (Encoder::new(store, safeguards), Vec::new());
     while !encoder.is_done() {
         encoder.fill(&mut file, usize::MAX);
     }
@@ -370,7 +385,7 @@ mod tests {
             expected.extend(crc32fast::hash(&expected).to_le_bytes());
 
             let (mut downloads, mut file) = (Downloads { part_bytes, ..Downloads::default() }, Vec::new());
-            let mut next = part(downloads.start(1, now, &store, false));
+            let mut next = part(downloads.start(1, now, &store, Safeguards::default()));
             execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
             while next.remaining_bytes > 0 {
                 assert!((1..=part_bytes).contains(&next.blob.len()));
@@ -388,7 +403,7 @@ mod tests {
     #[test]
     fn a_wrong_offset_is_refused_but_only_silence_ends_a_download() {
         let (mut downloads, now) = (Downloads { part_bytes: 100, ..Downloads::default() }, Time::default());
-        part(downloads.start(1, now, &store(100), false));
+        part(downloads.start(1, now, &store(100), Safeguards::default()));
         let second = part(downloads.part(1, 100, now));
         for offset in [0, 99, 1_000, u64::MAX] {
             assert_eq!(downloads.part(1, offset, now), Err(Rejection::SnapshotNotFound));
@@ -404,7 +419,7 @@ mod tests {
         for id in [1, 2] {
             let mut store = Store::default();
             execute(&mut store, Request::LeaseGrantId { id, ttl_ms: 1_000 });
-            let file = encode(&store, false);
+            let file = encode(&store, Safeguards::default());
             assert_eq!(file[8], 3);
             assert_eq!(Backup::read(&file).unwrap().store.leases, store.leases);
         }
@@ -414,7 +429,7 @@ mod tests {
     fn a_file_with_a_correct_checksum_and_wrong_contents_is_refused_or_works() {
         let mut store = store(5);
         store.tail.locks = Locks::default();
-        let file = encode(&store, false);
+        let file = encode(&store, Safeguards::default());
         let mut refused = 0;
         let mut restored = 0;
         for (at, byte) in (MAGIC.len() + 1..file.len() - 4).flat_map(|at| [(at, 0), (at, 2), (at, 99)]) {
@@ -450,7 +465,7 @@ mod tests {
 
     #[test]
     fn verification_refuses_each_damaged_or_shortened_file() {
-        let file = encode(&store(5), false);
+        let file = encode(&store(5), Safeguards::default());
         for at in 0..file.len() {
             let mut damaged = file.clone();
             damaged[at] ^= 1 << (at % 8);

@@ -298,7 +298,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
     ) -> Option<Operation<SessionCommand<Command>>> {
         let done = move |output| Reply::Done { id, output };
         let reply = match &*call.request {
-            Request::RestoreDelay => done(Ok(Response::RestoreDelay(self.restore_delay(now)))),
+            Request::RestoreDelay => {
+                done(Ok(Response::RestoreDelay(self.restore_delay(self.host.restore_http_lock_delay, now))))
+            }
             Request::Status => done(Ok(self.describe_with_founders())),
             _ if !self.leads && self.store().members.is_removed(self.id) => self.not_leader(id),
             Request::RangeAt { revision, .. } if *revision > self.store().revision() => Reply::Busy { id },
@@ -315,7 +317,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             // Multi-Paxos may choose this command and lose the `Configure` before it. The founders would then be lost.
             Request::MemberAdd { .. } if self.leads && self.store().members.0.is_empty() => Reply::Busy { id },
             _ if self.store().tail.awaits_floor => self.refuse_before_floor(id),
-            Request::Lock(service::Request::Acquire(..)) if self.leads && !self.restore_delay(now).is_zero() => {
+            Request::Lock(service::Request::Acquire(..))
+                if self.leads && !self.restore_delay(self.host.restore_lock_delay, now).is_zero() =>
+            {
                 Reply::Busy { id }
             }
             _ => {
@@ -524,7 +528,9 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         let store = self.server.machine().machine();
         let output = match output {
             SessionOutput::Done(Ok(Response::Snapshot(_))) if self.downloads.is_full() => return Reply::Busy { id },
-            SessionOutput::Done(Ok(Response::Snapshot(_))) => self.downloads.start(id, now, store, self.host.has_roles),
+            SessionOutput::Done(Ok(Response::Snapshot(_))) => {
+                self.downloads.start(id, now, store, self.host.safeguards)
+            }
             SessionOutput::Done(Ok(Response::LeaseTimeToLive(mut lease))) => {
                 lease.ttl_ms = self.expiry.left(self.clock.estimate(now), lease, &store.leases);
                 Ok(Response::LeaseTimeToLive(lease))

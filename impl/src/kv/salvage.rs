@@ -1,9 +1,10 @@
 //! A snapshot from the data directories of stopped nodes, for a cluster that has lost a quorum for good.
 
-use super::serve::shards_in;
+use super::backup::Safeguards;
+use super::serve::{remembers_tls, shards_in};
 use super::shards::{SalvageReport, Survivors};
 use super::{Consensus, Node, ServeError, ServeOptions, Timer, backup};
-use crate::drive::{self, Identity, Storage};
+use crate::drive::{self, Identity, Storage, Testimony};
 use crate::wal;
 use proofmark_core::{Core, Input, MemoryLog, Output, Time};
 use std::collections::{BTreeMap, VecDeque};
@@ -46,7 +47,7 @@ pub fn salvage(paths: &[PathBuf], copies: Copies) -> Result<Salvaged, ServeError
     let directories: Vec<_> = paths.iter().flat_map(|path| node_directories(path)).collect();
     let (first, others) = directories.split_first().ok_or(ServeError::Settings("no directory is given".to_owned()))?;
     let mut salvaged = Salvaged { file: Vec::new(), report: None, copies: Vec::new(), outdated: Vec::new() };
-    let storage = salvaged.read(first, copies)?;
+    let storage = open(first)?;
     let expected = storage.identity().clone();
     let Some(shards) = shards_in(&expected.protocol) else {
         if !others.is_empty() {
@@ -56,39 +57,57 @@ pub fn salvage(paths: &[PathBuf], copies: Copies) -> Result<Salvaged, ServeError
                 first.display()
             )));
         }
+        salvaged.note_if_old(first, &storage, copies, &[]);
         return Ok(Salvaged { file: salvage_without_shards(storage, first)?, ..salvaged });
     };
-    let mut survivors = Survivors::new(shards);
-    let (mut first_storage, mut has_roles) = (Some(storage), false);
+    drop(storage);
+
+    // Any directory may prove another outdated, so all are opened once before the first is decoded.
+    let mut testimonies = Vec::new();
     for directory in &directories {
-        let storage = first_storage.take().map_or_else(|| salvaged.read(directory, copies), Ok)?;
+        let storage = open(directory)?;
+        check_cluster((directory, storage.identity()), (first, &expected))?;
+        testimonies.push(Testimony::of(&storage));
+    }
+
+    let (mut survivors, mut safeguards) = (Survivors::new(shards), Safeguards::default());
+    for directory in &directories {
+        let storage = open(directory)?;
         let identity = storage.identity().clone();
-        check_cluster((directory, &identity), (first, &expected))?;
-        has_roles |= needs_roles(&storage);
-        let may_be_old = salvaged.copies.contains(directory) || salvaged.outdated.contains(directory);
+        safeguards = safeguards.with(safeguards_of(&storage));
+        let may_be_old = salvaged.note_if_old(directory, &storage, copies, &testimonies);
         let added = survivors.add(&identity, storage.into_records()?, may_be_old);
         added.map_err(|problem| ServeError::Settings(format!("{}: {problem}", directory.display())))?;
     }
-    let (file, report) = survivors.finish(has_roles).map_err(ServeError::Settings)?;
+    let (file, report) = survivors.finish(safeguards).map_err(ServeError::Settings)?;
     Ok(Salvaged { file, report: Some(report), ..salvaged })
 }
 
 impl Salvaged {
-    /// Locks and reads the directory of a node without changing it, and notes whether it is current.
-    fn read(&mut self, directory: &Path, copies: Copies) -> Result<Storage, ServeError> {
-        let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
-        if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
-            return Err(ServeError::Settings(format!("{no_data}: it has no log")));
-        }
-        let storage = Storage::read(directory, wal::Options::default())?;
+    /// Lists a directory that may lack data of its node, and returns whether it is one.
+    fn note_if_old(&mut self, directory: &Path, storage: &Storage, copies: Copies, peers: &[Testimony]) -> bool {
+        let own = Testimony::of(storage);
         // Damage to the small file with a peer's proof must not keep the data from being saved.
-        if let Err(drive::Error::Copied { .. } | drive::Error::Outdated { .. }) = storage.check_not_outdated() {
+        let is_outdated =
+            matches!(storage.check_not_outdated(), Err(drive::Error::Copied { .. } | drive::Error::Outdated { .. }));
+        if is_outdated || peers.iter().any(|peer| own.is_disproved_by(peer)) {
             self.outdated.push(directory.to_owned());
         } else if copies == Copies::MayBeOld && storage.check_original().is_err() {
             self.copies.push(directory.to_owned());
+        } else {
+            return false;
         }
-        Ok(storage)
+        true
     }
+}
+
+/// Locks and reads the directory of a node without changing it.
+fn open(directory: &Path) -> Result<Storage, ServeError> {
+    let no_data = format!("{} is not the directory of a node (node-ID)", directory.display());
+    if !has_log(directory).map_err(|error| ServeError::Settings(format!("{no_data}: {error}")))? {
+        return Err(ServeError::Settings(format!("{no_data}: it has no log")));
+    }
+    Ok(Storage::read(directory, wal::Options::default())?)
 }
 
 /// Returns the directories `node-ID` in a path that have a log, or else the path itself.
@@ -109,9 +128,9 @@ fn has_log(directory: &Path) -> std::io::Result<bool> {
     Ok(directory.read_dir()?.flatten().any(|file| file.path().extension().is_some_and(|extension| extension == "wal")))
 }
 
-/// Damage to the small file that says so must neither keep the data from being saved nor drop the roles.
-fn needs_roles(storage: &Storage) -> bool {
-    storage.needs_roles().unwrap_or(true)
+/// Damage to the small files that record them must neither keep the data from being saved nor drop a safeguard.
+fn safeguards_of(storage: &Storage) -> Safeguards {
+    Safeguards { has_roles: storage.needs_roles().unwrap_or(true), has_tls: remembers_tls(storage).unwrap_or(true) }
 }
 
 fn check_cluster(one: (&Path, &Identity), other: (&Path, &Identity)) -> Result<(), ServeError> {
@@ -133,7 +152,7 @@ fn salvage_without_shards(storage: Storage, directory: &Path) -> Result<Vec<u8>,
 /// In memory only, the node becomes a cluster of its own, elects itself, and so commits its whole log.
 pub(super) fn salvage_on<L: Consensus>(storage: Storage, options: &ServeOptions) -> Result<Vec<u8>, ServeError> {
     let config = options.config::<L>(storage.identity());
-    let has_roles = needs_roles(&storage);
+    let safeguards = safeguards_of(&storage);
     let mut records = storage.into_records()?;
     records.extend(L::continue_alone(&config.server.log, &records));
     let (mut node, _) = Node::<L>::recover(&config, &records);
@@ -145,5 +164,5 @@ pub(super) fn salvage_on<L: Consensus>(storage: Storage, options: &ServeOptions)
             }
         }
     }
-    Ok(backup::encode(node.store(), has_roles))
+    Ok(backup::encode(node.store(), safeguards))
 }

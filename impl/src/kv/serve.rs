@@ -8,9 +8,11 @@ mod successor;
 
 pub(super) use initialize::create_on;
 pub use initialize::initialize;
+pub(super) use remembered::remembers_tls;
 pub(super) use sharded::shards_in;
 
 use super::advertise::advertise;
+use super::backup::Safeguards;
 use super::node::{Host, Hosted};
 use super::validate::check_url;
 use super::{
@@ -55,7 +57,7 @@ pub struct ServeOptions {
     pub new_cluster: Option<ClusterId>,
     /// The time after a restore in which no lock is granted, so that the leases of the old cluster's holders end. The
     /// leader's setting counts. Without one, it is the latest that the data directory was prepared or started with, or
-    /// else the default lease, 10 seconds.
+    /// else the default lease: 10 seconds, or [`HTTP_LOCK_LEASE`] for the locks of the HTTP API.
     pub restore_lock_delay: Option<Duration>,
     /// The consensus protocol. Without one, it is that of the data directory, or Raft for a new node.
     pub protocol: Option<Protocol>,
@@ -193,9 +195,7 @@ async fn run_service<S: Service<Command = Call, Output = Outcome> + Hosted>(
     options.driver.roles = options.role_use();
     let mut driver = Driver::recover_observed(storage, &config, options.driver, observer)?;
     driver.election_timer = election_timer;
-    let restore_lock_delay = options.restore_lock_delay.unwrap_or(lock_client::Options::default().lease);
-    let has_roles = options.roles.is_some();
-    driver.node.set_host(Host { epoch: restore::wall_clock(), restore_lock_delay, has_roles });
+    driver.node.set_host(options.host());
     tracing::info!("recovered the data in {}", options.directory.display());
     let (client, handle) = (options.client(), driver.handle());
     let call_node = move |call: Call| -> Boxed<Answer<Outcome>> {
@@ -288,6 +288,15 @@ impl ServeOptions {
 
     fn protocol(&self) -> Protocol {
         self.protocol.unwrap_or_default()
+    }
+
+    fn host(&self) -> Host {
+        Host {
+            epoch: restore::wall_clock(),
+            restore_lock_delay: self.restore_lock_delay.unwrap_or(lock_client::Options::default().lease),
+            restore_http_lock_delay: self.restore_lock_delay.unwrap_or(HTTP_LOCK_LEASE),
+            safeguards: Safeguards { has_roles: self.roles.is_some(), has_tls: self.network.tls.is_some() },
+        }
     }
 
     fn role_use(&self) -> RoleUse {
@@ -390,3 +399,6 @@ impl ServeOptions {
         Config { server, founders, limits: self.limits, planted: self.planted, planted_in_locks: Planted::none() }
     }
 }
+
+/// The lease of a lock of the HTTP API whose request names none, as in etcd.
+pub const HTTP_LOCK_LEASE: Duration = Duration::from_mins(1);

@@ -22,6 +22,12 @@ impl Verified {
     pub(crate) fn read_side_file(&self, file: SideFile) -> Result<Option<Vec<u8>>, Error> {
         self.directory.read_side_file(file)
     }
+
+    /// Returns the end of the frames, which is comparable with [`Synced`].
+    #[cfg(feature = "kv")]
+    pub(crate) fn end(&self) -> Progress {
+        self.extent().map_or(0, |extent| extent.end)
+    }
 }
 
 impl Wal {

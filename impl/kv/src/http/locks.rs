@@ -10,8 +10,8 @@ use super::keys::{Delete, only_keys};
 use super::{CATCH_UP, Caller, RETRY};
 use hyper::body::Bytes;
 use proofmark_impl::kv::{
-    CompareResult, CompareTarget, Condition, KeyRange, Op, OpResult, PutRequest, RangeOp, Request, Response,
-    SortTarget, Transaction, WatchRequest,
+    CompareResult, CompareTarget, Condition, HTTP_LOCK_LEASE, KeyRange, Op, OpResult, PutRequest, RangeOp, Request,
+    Response, SortTarget, Transaction, WatchRequest,
 };
 use serde::Deserialize;
 use tokio::sync::oneshot;
@@ -70,7 +70,7 @@ impl Caller {
         // A denied request must not get a lease. Its key is not known yet, so it needs the rights for the whole queue.
         self.check(&Request::DeleteRange(queue_of(&name.0)))?;
         self.check(&Request::Range(queue_of(&name.0).into()))?;
-        let lease = self.new_lease(0, DEFAULT_TTL).await?;
+        let lease = self.new_lease(0, HTTP_LOCK_LEASE.as_secs()).await?;
         let result = self.contend(&name.0, lease, reply).await;
         if result.is_err() || reply.is_closed() {
             let _ = timeout(CATCH_UP, self.discard_lease(lease.cast_unsigned())).await;
@@ -188,6 +188,3 @@ fn oldest(queue: &KeyRange) -> RangeOp {
 fn created_at(key: &Bytes, revision: u64) -> Condition {
     Condition::new(KeyRange::key(key.clone()), CompareResult::Equal, CompareTarget::Create(revision))
 }
-
-/// The seconds for which a lock is held if its request names no lease.
-const DEFAULT_TTL: u64 = 60;

@@ -1,9 +1,11 @@
 //! A client never chooses among the endpoints of several clusters.
 
-use crate::cluster::{Cluster, address, assert_has, without_attempt_timeout};
+use crate::cluster::{Cluster, Node, address, assert_has, wait_until, without_attempt_timeout};
 use crate::process::Shell;
-use proofmark_impl::drive::Refusal;
-use proofmark_impl::kv::{Client, ClientError, Protocol};
+use proofmark_impl::drive::{ClusterId, Hello, Refusal};
+use proofmark_impl::kv::{Client, ClientError, ClientOptions, Protocol};
+use proofmark_impl::wal::testing::SimulatedDisk;
+use std::time::Duration;
 use tokio::net::TcpListener;
 
 /// Starts two clusters of one node, and returns them with their addresses when both answer.
@@ -44,6 +46,34 @@ async fn a_client_that_has_seen_two_clusters_does_not_use_the_one_that_stays_up(
     clusters[0].node(1).stop().await;
     assert_eq!(client.put("key", "").await, Err(refusal));
     assert_eq!(clusters[1].client.get("key").await, Ok(None));
+}
+
+#[tokio::test]
+async fn two_clusters_with_the_same_id_are_told_apart() {
+    let [mut first, twin] =
+        [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |node| node.new_cluster = Some(ClusterId(7))));
+    let addresses = [&first, &twin].map(|cluster| cluster.nodes[&1].address().to_owned());
+    for address in &addresses {
+        await_incarnation(address).await;
+    }
+    let refusal = Shell::new(&addresses).run("lock job --timeout 40s -- true", 2).await;
+    assert_has(&refusal, "to another, with the ID 00000007");
+
+    // A client also notices that its cluster has been founded again.
+    let mut options = ClientOptions::default();
+    options.timeout = Duration::from_secs(2);
+    let client = Client::new([&addresses[0]], options);
+    wait_until(async || client.put("key", "").await.is_ok()).await;
+    first.node(1).stop().await;
+    *first.node(1) = Node::start(first.nodes[&1].options.clone(), SimulatedDisk::new(1));
+    await_incarnation(&addresses[0]).await;
+    wait_until(async || client.get("key").await.unwrap_err().to_string().contains("another cluster with the same ID"))
+        .await;
+}
+
+async fn await_incarnation(address: &str) {
+    let hello = Hello::new(None, None);
+    wait_until(async || hello.probe(address, None).await.is_ok_and(|welcome| welcome.incarnation.is_some())).await;
 }
 
 #[tokio::test]

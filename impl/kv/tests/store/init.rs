@@ -153,3 +153,25 @@ async fn a_node_that_has_had_tls_needs_it_on_loopback_too_until_it_is_turned_off
     }
     assert_refused().await;
 }
+
+#[tokio::test]
+async fn a_restore_needs_the_tls_of_its_snapshot() {
+    for shards in ["", "--shards 2"] {
+        let at = address();
+        let shell = Shell::new(std::slice::from_ref(&at));
+        let tls = save(&shell, "node", &Authority::new().issue("node-1"));
+        let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {shards}");
+        let mut node = shell.start(&format!("{serve} {tls}"));
+        shell.kv(&format!("snapshot save saved {tls}")).await;
+        node.stop(Signal::KILL).await;
+        shell.kv("snapshot save salvaged --from proofmark-data").await;
+
+        for file in ["saved", "salvaged"] {
+            let restore = format!("{serve} --init --restore {file}");
+            assert_has(&shell.run(&format!("{restore} --data-dir new"), 2).await, "is of a cluster with TLS");
+            assert!(!shell.directory.path().join("new").exists());
+            shell.run(&format!("{restore} --data-dir open-{file} --insecure"), 0).await;
+            shell.run(&format!("{restore} --data-dir of-{file} {tls}"), 0).await;
+        }
+    }
+}

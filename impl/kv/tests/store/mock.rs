@@ -22,8 +22,13 @@ pub(crate) fn start(
 }
 
 async fn serve(mut stream: Box<dyn Stream>, script: impl Fn(&Request) -> Option<Answer<Outcome>>) -> io::Result<()> {
-    let welcome =
-        Welcome { version: *VERSIONS.end(), cluster: ClusterId(1), addresses: Vec::new(), protocol: "raft".to_owned() };
+    let welcome = Welcome {
+        version: *VERSIONS.end(),
+        cluster: ClusterId(1),
+        addresses: Vec::new(),
+        protocol: "raft".to_owned(),
+        incarnation: None,
+    };
     let mut is_handshake = true;
     loop {
         let mut body = vec![0; stream.read_u32().await? as usize];

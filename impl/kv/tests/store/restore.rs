@@ -152,7 +152,18 @@ async fn the_delay_of_the_locks_lasts_from_the_preparation_until_a_start_names_a
     }
 }
 
-/// Returns the time for which a restored cluster still grants no lock.
+#[tokio::test]
+async fn by_default_the_locks_of_the_http_api_wait_for_their_own_default_lease() {
+    let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
+    let started = Instant::now();
+    let cluster = Cluster::start(Protocol::Raft, 1, |options| {
+        (options.start, options.restore_lock_delay) = (Start::Restore(backup.clone()), None);
+    });
+    let left = restore_delay(cluster.nodes[&1].address()).await;
+    assert!(left + started.elapsed() >= Duration::from_mins(1), "{left:?}");
+}
+
+/// Returns the time for which a restored cluster still grants no lock over HTTP.
 pub(crate) async fn restore_delay(at: &str) -> Duration {
     let client = Client::new([at], patient());
     client.put("key", "").await.unwrap();

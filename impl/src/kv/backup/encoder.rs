@@ -1,6 +1,6 @@
 //! Writes a snapshot file a little at a time, from a clone of the store.
 
-use super::{MAGIC, Trailer, VERSION};
+use super::{MAGIC, Safeguards, Trailer, VERSION};
 use crate::kv::leases::StoredLease;
 use crate::kv::{KeyRange, Store};
 use crate::replicated::Bytes;
@@ -34,8 +34,8 @@ enum Section {
 }
 
 impl Encoder {
-    pub(super) fn new(store: &Store, has_roles: bool) -> Self {
-        Self { store: store.clone(), trailer: Trailer::new(store, has_roles), next: Section::Header, checksum: 0 }
+    pub(super) fn new(store: &Store, safeguards: Safeguards) -> Self {
+        Self { store: store.clone(), trailer: Trailer::new(store, safeguards), next: Section::Header, checksum: 0 }
     }
 
     pub(super) fn is_done(&self) -> bool {

@@ -238,7 +238,7 @@ fn load_sharded(mut decoder: Decoder<'_>, mut collector: Collector) -> io::Resul
         parts: shards,
         missing_shards,
         accepts_missing_shards: false,
-        had_roles: trailer.has_roles,
+        safeguards: trailer.safeguards,
         skipped_revisions: 0,
     })
 }

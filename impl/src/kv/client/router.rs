@@ -25,6 +25,8 @@ pub(super) struct Router {
 struct State {
     /// The cluster of the first node that answered. Sessions and revisions mean nothing in another one.
     cluster: Option<ClusterId>,
+    /// The first incarnation that a node has named. It tells two clusters with the same ID apart.
+    incarnation: Option<u64>,
     /// The proof that the endpoints belong to several clusters. It lasts, since the client would otherwise use the
     /// wrong cluster as soon as the right one is down.
     conflict: Option<String>,
@@ -59,7 +61,15 @@ struct Attempts {
 
 impl Router {
     pub(super) fn new(addresses: VecDeque<String>, options: ClientOptions) -> Self {
-        let state = State { cluster: None, conflict: None, protocol: None, addresses, current: None, node: None };
+        let state = State {
+            cluster: None,
+            incarnation: None,
+            conflict: None,
+            protocol: None,
+            addresses,
+            current: None,
+            node: None,
+        };
         Self { options, is_local: false, planted: Planted::none(), state: Mutex::new(state) }
     }
 
@@ -207,6 +217,9 @@ impl Router {
         if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {
             return Err("the node belongs to another cluster".to_owned());
         }
+        if welcome.incarnation.is_some_and(|incarnation| *state.incarnation.get_or_insert(incarnation) != incarnation) {
+            return Err("the node belongs to another cluster with the same ID".to_owned());
+        }
         state.protocol = Some(welcome.protocol.clone());
         // A node with an old list must not make the client forget the new members, so addresses are only added.
         for address in &welcome.addresses {
@@ -227,11 +240,11 @@ impl Router {
         let mut answers = probe(&unknown, &self.options, LONGEST_PROBE.min(self.options.attempt_timeout / 2));
         while let Some(answer) = answers.join_next().await {
             if let Ok(Some((address, other))) = answer
-                && other.cluster != welcome.cluster
+                && !other.may_share_cluster_with(welcome)
             {
                 let conflict = format!(
-                    "the endpoint {first} belongs to cluster {}, but {address} to cluster {}; give a client the \
-                     endpoints of only one cluster",
+                    "the endpoint {first} belongs to cluster {}, but {address} to another, with the ID {}; give a \
+                     client the endpoints of only one cluster",
                     welcome.cluster, other.cluster
                 );
                 self.state.lock().conflict = Some(conflict.clone());

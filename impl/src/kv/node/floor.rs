@@ -45,17 +45,17 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         );
     }
 
-    /// Returns how long a holder of the cluster before a restore may still rely on its lease. That cluster has stopped
-    /// before this node's start, so the node counts from there. The first leader's clock spares later restarts the
-    /// wait.
-    pub(super) fn restore_delay(&self, now: Time) -> Duration {
+    /// Returns how long a holder of the cluster before a restore may still rely on a lease of this length. That cluster
+    /// has stopped before this node's start, so the node counts from there. The first leader's clock spares later
+    /// restarts the wait.
+    pub(super) fn restore_delay(&self, lease: Duration, now: Time) -> Duration {
         let tail = &self.store().tail;
         if !tail.awaits_floor && !tail.locks.is_restored() {
             return Duration::ZERO;
         }
         let since_floor = |floor| Duration::from_micros(clock(self.host.epoch, now).saturating_sub(floor));
         let by_clock = tail.incarnation.map_or_default(since_floor).saturating_sub(CLOCK_SKEW);
-        self.host.restore_lock_delay.saturating_sub(by_clock.max(now - Time::default()))
+        lease.saturating_sub(by_clock.max(now - Time::default()))
     }
 
     /// Returns the answer to a request for the log while this node has not applied the floor. Proposing it after the

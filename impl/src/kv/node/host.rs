@@ -1,6 +1,7 @@
 //! The facts that a node learns from the process that runs it, since a core has no clock and no listener.
 
 use super::Node;
+use crate::kv::backup::Safeguards;
 use std::time::Duration;
 
 /// The facts about a node's process. Without a driver, they are zero.
@@ -10,8 +11,10 @@ pub(in crate::kv) struct Host {
     pub(in crate::kv) epoch: Duration,
     /// The time after a restore in which the node grants no lock.
     pub(in crate::kv) restore_lock_delay: Duration,
-    /// Whether its clients have roles. Its snapshot files record that.
-    pub(in crate::kv) has_roles: bool,
+    /// The same for the locks of the HTTP API, whose default lease is longer.
+    pub(in crate::kv) restore_http_lock_delay: Duration,
+    /// Its roles and TLS, which its snapshot files record.
+    pub(in crate::kv) safeguards: Safeguards,
 }
 
 /// A node with or without shards.

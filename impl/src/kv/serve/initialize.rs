@@ -30,8 +30,11 @@ fn boxed(mut options: ServeOptions) -> Boxed<Result<Identity, ServeError>> {
         Storage::check_unused(&options.directory, &options.wal)?;
         if let Start::Restore(backup) = &options.start {
             backup.check_whole().map_err(ServeError::Settings)?;
-            if backup.had_roles && options.role_use() == RoleUse::Absent {
+            if backup.safeguards.has_roles && options.role_use() == RoleUse::Absent {
                 return Err(ServeError::Settings(SNAPSHOT_HAD_ROLES.to_owned()));
+            }
+            if backup.safeguards.has_tls && options.omits_tls() {
+                return Err(ServeError::Settings(SNAPSHOT_HAD_TLS.to_owned()));
             }
         }
         options.check_first_start().await.and_then(|()| options.check_shards()).map_err(ServeError::Settings)?;
@@ -125,3 +128,5 @@ impl ServeOptions {
 
 const SNAPSHOT_HAD_ROLES: &str = "the snapshot is of a cluster with roles, without which every certificate would have \
     all rights; give --roles, or turn them off with --roles-insecure";
+const SNAPSHOT_HAD_TLS: &str = "the snapshot is of a cluster with TLS, without which anyone who can connect could read \
+    its keys; give --cacert, --cert and --key, or turn TLS off with --insecure";

@@ -13,7 +13,7 @@ use super::bundle::{Item, Step};
 use super::placement::Placement;
 use super::{AttemptId, Config, Node, Record, Shard, ShardId, shard_of};
 use crate::kv::backup::sharded::{Chunk, Writer, store_of};
-use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Selection, Trailer, warn_if_over_quota};
+use crate::kv::backup::{DOWNLOADS, IDLE, PART_BYTES, Safeguards, Selection, Trailer, warn_if_over_quota};
 use crate::kv::{Backup, Outcome, Rejection, Request, Response, SnapshotResponse, Store};
 use crate::replicated::{self, Bytes};
 use pins::Pins;
@@ -116,7 +116,7 @@ impl Backups {
         attempt: AttemptId,
         nodes: Vec<NodeId>,
         control: &Store,
-        has_roles: bool,
+        safeguards: Safeguards,
     ) -> Outputs {
         let mut outputs = Outputs::default();
         let mut download = Download {
@@ -138,7 +138,7 @@ impl Backups {
         download.writer.begin(
             &mut download.buffer,
             control.locks(),
-            Trailer::new(control, has_roles),
+            Trailer::new(control, safeguards),
             download.nodes.len(),
         );
         download.broadcast(&Body::Keep, &mut outputs);

@@ -17,7 +17,7 @@ use super::replica::Entry;
 use super::{AttemptId, Branch, Command, Decision, Finish, Output, Record, Shard, ShardId, Work, mover};
 use crate::drive::Identity;
 use crate::kv::backup::sharded::{Chunk, Writer};
-use crate::kv::backup::{PART_BYTES, Trailer};
+use crate::kv::backup::{PART_BYTES, Safeguards, Trailer};
 use crate::kv::{self, KeyRange, RequestOp, Store};
 use crate::locks::service::Locks;
 use crate::raft::{self, Log, Membership, Raft};
@@ -149,10 +149,10 @@ impl Survivors {
     }
 
     /// Returns the contents of the snapshot file, and its account.
-    pub(in crate::kv) fn finish(self, has_roles: bool) -> Result<(Vec<u8>, SalvageReport), String> {
+    pub(in crate::kv) fn finish(self, safeguards: Safeguards) -> Result<(Vec<u8>, SalvageReport), String> {
         let has_all_locks = self.control.is_complete();
         let control = self.control.best.map(|best| best.replay_control()).transpose()?.unwrap_or_default();
-        let trailer = Trailer::new(&control, has_roles);
+        let trailer = Trailer::new(&control, safeguards);
         let mut locks = control.tail.locks;
         // A file without locks would start the sequencers at 1, but the lost nodes may have given out the first ones.
         if locks.is_unused() && !has_all_locks {

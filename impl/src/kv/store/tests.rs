@@ -1,6 +1,7 @@
 //! Compares the store with a model that has plain collections and deletes keys one by one.
 
 use super::*;
+use crate::kv::backup::Safeguards;
 use crate::kv::{Event, KeyValue, LeaseDetails};
 use crate::replicated::Bytes;
 use fastrand::Rng;
@@ -254,7 +255,7 @@ impl Model {
         // The file has version 3, and ends without a sequencer, locks, a lineage and roles.
         let mut file = [&b"PMKVSNAP"[..], &[3], &front, &[0; 4]].concat();
         file.extend(crc32fast::hash(&file).to_le_bytes());
-        assert_eq!(crate::kv::backup::encode(store, false), file);
+        assert_eq!(crate::kv::backup::encode(store, Safeguards::default()), file);
     }
 }
 

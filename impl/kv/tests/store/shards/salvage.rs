@@ -156,6 +156,33 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     assert_eq!(changes(&shell.directory.path().join("data")), before);
 }
 
+#[tokio::test]
+async fn a_directory_that_a_survivor_proves_outdated_counts_for_no_majority() {
+    let addresses = [address(), address(), address()];
+    let shell = Shell::new(&addresses);
+    let peers = format!("1={},2={},3={}", addresses[0], addresses[1], addresses[2]);
+    let serve = |id, directory| format!("serve --id {id} --peers {peers} --shards 2 --data-dir {directory}");
+    for copy in ["earlier", "latest"] {
+        let mut nodes = [1, 2, 3].map(|id| shell.start(&serve(id, "data")));
+        shell.kv(&format!("put {copy} 1")).await;
+        healthy(&shell).await;
+        // Node 1 stops last, and stores what it has seen of the others.
+        for node in nodes.iter_mut().rev() {
+            node.stop(Signal::TERM).await;
+        }
+        let mut cp = std::process::Command::new("cp");
+        assert!(cp.args(["-R", "data", copy]).current_dir(shell.directory.path()).status().unwrap().success());
+    }
+    shell.prepare(&serve(2, "again"));
+
+    for (second, is_outdated) in [("latest", false), ("earlier", true), ("again", true)] {
+        let from = format!("--from data/node-1 --from {second}/node-2 --copy-is-current");
+        let output = shell.kv(&format!("snapshot save with-{second} {from}")).await;
+        assert_eq!(output.contains("node-2 is outdated"), is_outdated, "{output}");
+        assert_eq!(output.contains("these shards may lack recent writes"), is_outdated, "{output}");
+    }
+}
+
 const SHARDS: u16 = 16;
 const WRITERS: usize = 8;
 /// The number of keys in each transaction.

@@ -1,5 +1,6 @@
 use super::*;
 use crate::drive::Identity;
+use crate::kv::backup::Safeguards;
 use crate::kv::backup::sharded::{Chunk, Writer};
 use crate::kv::serve::restore::first_records;
 use crate::kv::{Command, Entry, PutRequest, Request, Store, backup, shards};
@@ -75,7 +76,7 @@ fn a_founder_needs_memory_only_for_its_own_replicas() {
 #[test]
 fn a_file_without_shards_needs_memory_for_all_keys() {
     let store = store(0..200);
-    let file = backup::encode(&store, false);
+    let file = backup::encode(&store, Safeguards::default());
     assert_eq!(load(&file, Some(&founder(1)), 4 * store.size()).unwrap().store.keys, store.keys);
     for memory_bytes in [0, file.len() as u64, store.size()] {
         let error = load(&file, Some(&founder(1)), memory_bytes).unwrap_err();

@@ -1,5 +1,6 @@
 use super::*;
 use crate::drive::Identity;
+use crate::kv::backup::Safeguards;
 use crate::kv::node::{Host, Hosted};
 use crate::kv::serve::restore::first_records;
 use crate::kv::{self, Backup, Config, Consensus, ServeOptions, Store, Timer, backup};
@@ -21,7 +22,7 @@ impl<L: Consensus> Voter<L> {
     /// Starts an election.
     fn start(records: &[L::Record], epoch: Duration) -> Self {
         let (mut node, _) = Node::recover(&config::<L>(), records);
-        node.set_host(Host { epoch, restore_lock_delay: DELAY, has_roles: false });
+        node.set_host(Host { epoch, restore_lock_delay: DELAY, ..Host::default() });
         let mut voter = Self { node, disk: MemoryLog::new(), messages: VecDeque::new() };
         voter.step(Input::Fired(Timer::Log(L::ELECTION)));
         voter
@@ -56,7 +57,7 @@ fn config<L: Consensus>() -> Config<L::Config> {
 }
 
 fn check_first_election<L: Consensus>() {
-    let backup = Backup::read(&backup::encode(&Store::default(), false)).unwrap();
+    let backup = Backup::read(&backup::encode(&Store::default(), Safeguards::default())).unwrap();
     let mut records = first_records::<L>(&config::<L>(), backup).unwrap();
     let mut voter = Voter::<L>::start(&records, NOW);
     let mut has_refused_as_leader = false;
@@ -89,7 +90,7 @@ fn no_session_enters_the_log_before_the_floor_is_committed() {
 
 #[test]
 fn locks_wait_for_the_old_leases_whatever_the_clock_of_a_later_start_says() {
-    let backup = Backup::read(&backup::encode(&Store::default(), false)).unwrap();
+    let backup = Backup::read(&backup::encode(&Store::default(), Safeguards::default())).unwrap();
     let mut records = first_records::<Raft<Entry>>(&config::<Raft<Entry>>(), backup).unwrap();
     let elect = |records: &[_], epoch| {
         let mut voter = Voter::<Raft<Entry>>::start(records, epoch);
@@ -98,7 +99,7 @@ fn locks_wait_for_the_old_leases_whatever_the_clock_of_a_later_start_says() {
     };
     records.extend_from_slice(elect(&records, NOW).disk.durable());
 
-    let left = |records: &[_], epoch, uptime| elect(records, epoch).node.restore_delay(Time::default() + uptime);
+    let left = |records: &[_], epoch, uptime| elect(records, epoch).node.restore_delay(DELAY, Time::default() + uptime);
     for epoch in [NOW, NOW + CLOCK_SKEW / 2, NOW / 2] {
         assert_eq!([DELAY / 2, DELAY].map(|uptime| left(&records, epoch, uptime)), [DELAY / 2, Duration::ZERO]);
     }

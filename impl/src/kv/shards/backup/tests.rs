@@ -25,7 +25,7 @@ impl Cluster {
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, store.clone(), 3);
             this.nodes[usize::from(holder.0)].pin(now, attempt(0), shard, Store::default(), 3);
         }
-        this.step(0, |node| node.start(now, 1, attempt(0), holders, control, false));
+        this.step(0, |node| node.start(now, 1, attempt(0), holders, control, Safeguards::default()));
         this
     }
 
@@ -167,7 +167,7 @@ fn aborted_attempts_do_not_displace_the_clones_of_a_download() {
 #[test]
 fn a_restore_refuses_leases_and_a_shard_beyond_the_quota() {
     let mut store = stores(1, 100, 1).1.remove(0);
-    let backup = |store: &Store| Backup::read(&crate::kv::backup::encode(store, false)).unwrap();
+    let backup = |store: &Store| Backup::read(&crate::kv::backup::encode(store, Safeguards::default())).unwrap();
     assert!(split(backup(&store), 4, store.size() / 2).is_ok());
     assert!(split(backup(&store), 4, store.size() / 5).unwrap_err().contains("use more shards or a larger quota"));
     execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));

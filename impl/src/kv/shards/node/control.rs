@@ -220,7 +220,7 @@ impl Node {
         match continuation {
             Continuation::Download(attempt, nodes) => {
                 let control = &self.control.node;
-                self.backups.start(step.now, id, attempt, nodes, control.store(), control.host().has_roles).send(step);
+                self.backups.start(step.now, id, attempt, nodes, control.store(), control.host().safeguards).send(step);
             }
             Continuation::Write(_, call) if self.control.lacks_session(&call) => {
                 step.reply(Reply::Done { id, output: Err(Rejection::SessionExpired) });

@@ -56,7 +56,7 @@ impl Disks {
 
     /// Returns the value of each shard's key, or `-`, and the report.
     fn salvage(&self, nodes: &[u16]) -> (String, Vec<SalvagedShard>) {
-        let (file, report) = self.survivors(nodes).unwrap().finish(false).unwrap();
+        let (file, report) = self.survivors(nodes).unwrap().finish(Safeguards::default()).unwrap();
         let store = Backup::read(&file).unwrap().store;
         let value = |shard| store.keys.get(&key(shard)).map_or('-', |kv| kv.value[0].into());
         ((0..3).map(value).collect(), report.shards)
@@ -146,7 +146,7 @@ fn an_outdated_node_gives_its_keys_but_completes_no_majority() {
     let founders = (1..=3).map(|id| (NodeId(id), String::new())).collect();
     let identity = Identity { node: NodeId(2), founders, ..Identity::default() };
     survivors.add(&identity, disks.0[&2].clone(), true).unwrap();
-    let (_, report) = survivors.finish(false).unwrap();
+    let (_, report) = survivors.finish(Safeguards::default()).unwrap();
     assert_eq!((report.shards[0].keys, report.shards[0].is_complete, report.has_all_locks), (1, false, false));
 }
 
@@ -217,7 +217,7 @@ fn a_commit_that_a_writer_cannot_finish_is_reported() {
 #[test]
 fn sequencers_skip_ahead_if_lost_nodes_may_have_given_out_the_first_ones() {
     for (nodes, is_unused) in [(&[1][..], false), (&[1, 2], true)] {
-        let (file, report) = Disks::default().survivors(nodes).unwrap().finish(false).unwrap();
+        let (file, report) = Disks::default().survivors(nodes).unwrap().finish(Safeguards::default()).unwrap();
         assert_eq!(Backup::read(&file).unwrap().store.locks().is_unused(), is_unused);
         assert_eq!(report.has_all_locks, is_unused);
     }
