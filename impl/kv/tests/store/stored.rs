@@ -139,18 +139,23 @@ async fn the_lineage_of_a_snapshot_file_passes_to_its_restore() {
 }
 
 #[tokio::test]
-async fn a_snapshot_file_keeps_its_need_for_roles() {
-    let files = [("raft", "", 0x640d_24a3), ("shards", "--shards 2", 0x6d52_16db)];
-    run_all(files.map(async |(name, flags, lineage)| {
+async fn a_snapshot_file_keeps_its_need_for_roles_or_tls() {
+    let files = [
+        ("raft-with-roles", "", "--roles-insecure", "red", 0x640d_24a3),
+        ("shards-with-roles", "--shards 2", "--roles-insecure", "red", 0x6d52_16db),
+        ("raft-with-tls", "", "--insecure", "green", 0x93e_8843),
+        ("shards-with-tls", "--shards 2", "--insecure", "green", 0x8c4_a307),
+    ];
+    run_all(files.map(async |(name, flags, waiver, colour, lineage)| {
         let at = address();
         let shell = Shell::new(std::slice::from_ref(&at));
         copy_folder(&sample("lineage"), shell.directory.path());
         let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {flags}");
-        let restore = format!("{serve} --restore {name}-with-roles.snapshot");
-        assert!(shell.run(&format!("{restore} --init"), 2).await.contains("is of a cluster with roles"));
+        let restore = format!("{serve} --restore {name}.snapshot");
+        assert!(shell.run(&format!("{restore} --init"), 2).await.contains(&format!("off with {waiver}")));
 
-        let node = shell.start(&format!("{restore} --roles-insecure"));
-        assert_has_lineage(&shell, &connect(&at, &node).await, "red", lineage).await;
+        let node = shell.start(&format!("{restore} {waiver}"));
+        assert_has_lineage(&shell, &connect(&at, &node).await, colour, lineage).await;
     }))
     .await;
 }
