@@ -206,8 +206,8 @@ impl From<ServeError> for Failure {
             ServeError::Storage(drive::Error::Copied { directory, evidence }) => usage(format!(
                 "{} is a copy ({evidence}), and an old copy can undo acknowledged writes\n  \
                  If the node has moved to another directory, give that as --data-dir.\n  \
-                 If the node had stopped before it was copied and has not run elsewhere since, state that once: run the \
-                 same command with --copy-is-current.\n  \
+                 If the node had stopped before it was copied and has not run elsewhere since, state that once: run \
+                 the same command with --copy-is-current.\n  \
                  If it is a backup, remove the member, and add one with a new ID. If no majority is left, use \
                  `kv snapshot save FILE --from DIR`, and restore that file.",
                 directory.display()
