@@ -360,7 +360,13 @@ const RULE: &[Row] = &[
     // Another workspace of its own, with the libraries that it records.
     Row {
         name: "proofmark-raft-runs",
-        ours: &["proofmark-conform", "proofmark-export", "proofmark-mapping-raft-traces", "proofmark-scenario"],
+        ours: &[
+            "proofmark-child",
+            "proofmark-conform",
+            "proofmark-export",
+            "proofmark-mapping-raft-traces",
+            "proofmark-scenario",
+        ],
         stateright: false,
     },
     Row {

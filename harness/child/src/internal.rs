@@ -9,7 +9,6 @@ pub mod process;
 pub mod progress;
 mod reminder;
 pub mod repeat;
-pub mod reservation;
 pub mod symbols;
 pub mod terminal;
 pub mod variables;

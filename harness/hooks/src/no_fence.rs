@@ -1,6 +1,6 @@
 //! The fence of a build without hooks, which sees no real calls.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// A fence that protects nothing.
 pub struct Fence(());
@@ -27,6 +27,8 @@ impl Fence {
         false
     }
 
-    /// Does nothing.
-    pub fn note_discarded(_path: &Path) {}
+    /// Returns `None`.
+    pub fn discarded(&self) -> Option<String> {
+        None
+    }
 }

@@ -9,39 +9,53 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs, thread};
 
-/// The runs that the user has asked for.
+/// A part of the runs of a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Requested {
-    /// `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
+    /// `PROOFMARK_PLAN`: the plan in this file, without shrinking.
     Plan(PathBuf),
-    /// `PROOFMARK_SEED`: only this seed.
+    /// `PROOFMARK_SEED`: this seed.
     Seed(u64),
     /// The pinned plans, and this number of seeds: `PROOFMARK_SEEDS`, or else that of the test.
     Seeds(u64),
 }
 
 impl Requested {
-    /// Reads the environment. The test has `seeds` seeds, and may have pinned plans.
+    /// Reads the environment, and returns the parts in their order. The test has `seeds` seeds, and may have pinned
+    /// plans. The variables shorten it only if the command has selected it alone. Otherwise they can only add runs.
     ///
     /// # Errors
     /// If a variable has a wrong value, two of them conflict, or nothing would run.
-    pub fn from_env(seeds: u64, has_pinned: bool) -> Result<Self, String> {
+    pub fn from_env(seeds: u64, has_pinned: bool, is_alone: bool) -> Result<Vec<Self>, String> {
         let file = env::var_os("PROOFMARK_PLAN").filter(|file| !file.is_empty());
-        match (file, number("PROOFMARK_SEED")?) {
-            (Some(_), Some(_)) => Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned()),
-            (Some(file), None) => Ok(Self::Plan(file.into())),
-            (None, Some(seed)) => {
-                if has_pinned {
-                    note("PROOFMARK_SEED is set, so the pinned plans do not run");
-                }
-                Ok(Self::Seed(seed))
+        let single = match (file, number("PROOFMARK_SEED")?) {
+            (Some(_), Some(_)) => {
+                return Err("PROOFMARK_PLAN and PROOFMARK_SEED are both set; unset one of them".to_owned());
             }
-            (None, None) => match number("PROOFMARK_SEEDS")? {
-                Some(0) if !has_pinned => {
-                    Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned())
-                }
-                requested => Ok(Self::Seeds(requested.unwrap_or(seeds))),
-            },
+            (Some(file), None) => Some(Self::Plan(file.into())),
+            (None, seed) => seed.map(Self::Seed),
+        };
+        match (single, number("PROOFMARK_SEEDS")?) {
+            (single, requested) if !is_alone => {
+                Ok(single.into_iter().chain([Self::Seeds(seeds.max(requested.unwrap_or(0)))]).collect())
+            }
+            (Some(single), _) => Ok(vec![single]),
+            (None, Some(0)) if !has_pinned => {
+                Err("PROOFMARK_SEEDS is 0 and no plan is pinned, so nothing would run".to_owned())
+            }
+            (None, requested) => Ok(vec![Self::Seeds(requested.unwrap_or(seeds))]),
+        }
+    }
+
+    /// Returns a clause that says what a test of so many seeds has omitted, if these parts are not all its runs.
+    pub fn describe_shortening(parts: &[Self], seeds: u64) -> Option<String> {
+        match parts {
+            [Self::Plan(_)] => Some("the test ran only the plan in PROOFMARK_PLAN".to_owned()),
+            [Self::Seed(_)] => Some("the test ran only the seed in PROOFMARK_SEED".to_owned()),
+            [Self::Seeds(fewer)] if *fewer < seeds => {
+                Some(format!("PROOFMARK_SEEDS has reduced the test's seeds from {seeds} to {fewer}"))
+            }
+            _ => None,
         }
     }
 }

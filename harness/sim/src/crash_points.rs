@@ -106,6 +106,10 @@ pub use coverage::Coverage;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::crash_points::gaps::KINDS;
+
+    /// The kinds of gaps that crash points share with simulations.
+    pub const SHARED_KINDS: &[proofmark_child::internal::gaps::Kind] =
+        &[crate::campaign::gaps::DISCARDED_WRITES, crate::campaign::gaps::NO_SYSTEM_CALL_TRAP];
 }
 
 use faults::{Faults, KINDS};

@@ -74,3 +74,9 @@ pub use proofmark_monitors as monitors;
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
 #[cfg(feature = "trace")]
 pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};
+
+/// Parts for the tests of proofmark. They are not public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::campaign::gaps::KINDS;
+}

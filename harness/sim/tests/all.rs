@@ -10,13 +10,13 @@ mod disks;
 mod environment;
 mod faults;
 mod files;
+mod gaps;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
 mod hooks;
 #[path = "../../../check/tests/imports.rs"]
 mod imports;
 mod no_clients;
 mod pins;
-mod reservations;
 mod search;
 mod sockets;
 mod statics;

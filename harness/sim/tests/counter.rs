@@ -182,12 +182,12 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
     assert!(run("PROOFMARK_PIN", file).contains(headline));
     assert!(run("PROOFMARK_PLAN", file).contains(headline));
     let fixed = in_child(directory.path(), &[("PROOFMARK_PIN", file)]).unwrap();
-    assert!(fixed.contains("passes, but it ran only PROOFMARK_PIN"), "{fixed}");
+    assert!(fixed.contains("note: the test ran only PROOFMARK_PIN"), "{fixed}");
     assert_eq!(std::fs::read_to_string(directory.path().join(".proofmark/sim/.gitignore")).unwrap(), "*\n");
 
     for (variable, value) in [("PROOFMARK_SEED", "0"), ("PROOFMARK_PLAN", file)] {
         let output = in_child(directory.path(), &[(variable, value)]).unwrap();
-        assert!(output.contains("passes, but it ran only the ") && output.contains(variable), "{output}");
+        assert!(output.contains("note: the test ran only the ") && output.contains(variable), "{output}");
     }
 
     // cargo-nextest selects no test alone, so the plan may be that of another.
@@ -209,6 +209,37 @@ fn a_failed_test_prints_the_command_that_repeats_it() {
 }
 
 #[test]
+fn a_variable_shortens_only_a_test_that_is_selected_alone() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("calm.json"), crate::plan(1, &[]).to_json()).unwrap();
+    let calm = [("PROOFMARK_PLAN", "calm.json"), ("PROOFMARK_SEED", "0"), ("PROOFMARK_SEEDS", "1")];
+    for variable in calm {
+        let alone = in_child(directory.path(), &[variable]).unwrap();
+        let note = alone.lines().find(|line| line.starts_with("note: "));
+        assert!(note.is_some_and(|note| note.contains(variable.0)), "{alone}");
+
+        let among_others = with_filter(&["--nocapture"], directory.path(), &[variable]).unwrap();
+        let runs = among_others.split_once("runs: ").and_then(|(_, rest)| rest.split(',').next()?.parse::<u64>().ok());
+        assert!(runs >= Some(10) && !among_others.contains("PROOFMARK"), "{among_others}");
+        with_filter(&[], directory.path(), &[(PLANT, "1"), variable]).unwrap_err();
+    }
+    let more = with_filter(&["--nocapture"], directory.path(), &[("PROOFMARK_SEEDS", "100")]).unwrap();
+    assert!(more.contains("runs: 100,"), "{more}");
+
+    // A command that cannot name the test still repeats its failure first.
+    let failure = with_filter(&[], directory.path(), &[(PLANT, "1"), ("PROOFMARK_SEED", "5000")]).unwrap_err();
+    let headline = failure.lines().find(|line| line.starts_with("violated: ")).unwrap();
+    let seed = headline.rsplit(' ').next().unwrap();
+    let plan = failure.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert!(seed.parse::<u64>().unwrap() >= 5_000, "{headline}");
+    for variable in [("PROOFMARK_PLAN", plan), ("PROOFMARK_SEED", seed)] {
+        let output = with_filter(&[], directory.path(), &[(PLANT, "1"), variable]).unwrap_err();
+        assert!(output.contains(&format!("in the run of seed {seed}\n")), "{output}");
+    }
+    with_filter(&[], directory.path(), &[(PLANT, "1"), (EXCLUDE, "1"), ("PROOFMARK_PLAN", plan)]).unwrap();
+}
+
+#[test]
 fn the_time_limit_and_the_pin_of_another_test_do_not_pass_for_a_whole_search() {
     let directory = tempfile::tempdir().unwrap();
     let limited = in_child(directory.path(), &[("PROOFMARK_TIME_LIMIT", "0.001ms")]).unwrap_err();
@@ -222,10 +253,14 @@ fn the_time_limit_and_the_pin_of_another_test_do_not_pass_for_a_whole_search() {
     }
 }
 
-/// Runs `as_a_user_would` with these variables, and returns its output as an error if it fails.
+/// Runs `as_a_user_would` alone with these variables, and returns its output as an error if it fails.
 fn in_child(directory: &Path, variables: &[(&str, &str)]) -> Result<String, String> {
+    with_filter(&["--exact"], directory, variables)
+}
+
+fn with_filter(options: &[&str], directory: &Path, variables: &[(&str, &str)]) -> Result<String, String> {
     let mut test = Command::new(env::current_exe().unwrap());
-    test.args(["--exact", "counter::as_a_user_would"]).current_dir(directory);
+    test.args(options).arg("counter::as_a_user_would").current_dir(directory);
     test.env_clear().envs([("RUSTFLAGS", "--cfg tokio_unstable"), ("CARGO_PKG_NAME", "mine")]);
     let output = test.envs(variables.iter().copied()).output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();

@@ -1,5 +1,6 @@
 //! A recorded trace against a model.
 
+use crate::gaps::has_gap;
 use crate::{TIMEOUT, add_idle_client, sleep};
 use proofmark_sim::fs::File;
 use proofmark_sim::vocabulary::{Model, Plain};
@@ -120,8 +121,8 @@ impl Model for Store {
 }
 
 #[test]
-fn a_missing_flush_is_counted_as_assumed_or_fails_the_run() {
-    let run = |assumes: bool| {
+fn a_missing_flush_is_a_gap_or_fails_the_run() {
+    let store = |assumes: bool, flushes: bool| {
         let simulation = Simulation::new(move |cluster| {
             let recorder = if assumes {
                 cluster.trace("store", Plain(Store))
@@ -129,14 +130,17 @@ fn a_missing_flush_is_counted_as_assumed_or_fails_the_run() {
                 cluster.trace_without_assumed_steps("store", Plain(Store))
             };
             cluster.server("a", async move || {
+                if flushes && proofmark_sim::now().is_zero() {
+                    recorder.event("a").action("Flush").record();
+                }
                 recorder.event("a").action("Acknowledge").record();
                 crate::forever().await
             });
             add_idle_client(cluster);
         });
-        simulation.timeout(TIMEOUT).seeds(2).faults([FaultKind::Crash]).run()
+        simulation.timeout(TIMEOUT).seeds(2).faults([FaultKind::Crash])
     };
-    let text = run(true).to_string();
-    assert!(text.contains("assumed steps: Flush 2"), "{text}");
-    assert_eq!(run(false).rule(), Some("trace"));
+    has_gap(store(true, false), Verdict::Incomplete, "assumed-step:Flush");
+    assert_eq!(store(true, true).run().verdict(), Verdict::Ok);
+    assert_eq!(store(false, false).run().rule(), Some("trace"));
 }

@@ -139,16 +139,6 @@ fn a_restart_may_not_lose_writes_at_any_level() {
 }
 
 #[test]
-fn a_pinned_plan_that_changes_nothing_is_named() {
-    let simulation = simulation(|cluster| {
-        cluster.server("a", forever);
-        add_idle_client(cluster);
-    });
-    let report = simulation.pin_seeds(4).pin(&plan(9, &[("full-disk", 1, 9, r#""hosts":["a"]"#)]).to_json()).run();
-    assert!(report.to_string().contains("the pinned plan of seed 9 is vacuous"), "{report}");
-}
-
-#[test]
 fn a_final_check_may_fail_by_a_panic() {
     let simulation = simulation(|cluster| {
         let starts = count_starts(cluster);

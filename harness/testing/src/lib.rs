@@ -120,7 +120,6 @@
 //!
 //! A pass returns its counts, and `cargo test -- --nocapture` shows them. They include *reservations*, which say what
 //! was not tested. If a promise was not checked, the test fails, and prints the call of `accept` that names this *gap*.
-//! A simulation prints a warning instead, even without that option.
 //!
 //! # Failures and pins
 //! A failure is saved in `.proofmark/counterexamples` in your package. Git ignores the files there. Three lines of the
@@ -162,7 +161,7 @@
 //! # Environment variables
 //! | Variable | Effect |
 //! | --- | --- |
-//! | `PROOFMARK_SEED` | Replaces the test's `seed`, which is 0 by default. An exhaustive search has none, and a simulation runs only this seed. |
+//! | `PROOFMARK_SEED` | Replaces the test's `seed`, which is 0 by default. An exhaustive search has none, and a simulation that `--exact` names runs only this seed. |
 //! | `PROOFMARK_TIME_LIMIT` | Replaces the `time_limit` of each search, with a time such as `500ms`, `90s` or `1h30m`. |
 //! | `PROOFMARK_PIN` | Repeats the saved failure in this file. If that passes, the test goes on as usual, unless the command names it with `--exact`. |
 //!

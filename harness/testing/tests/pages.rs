@@ -182,8 +182,8 @@ fn a_test_that_ran_only_its_pin_says_so() {
     for (wrong, mended) in [("wrong model", "model"), ("wrong code", "code"), ("wrong code", "code in a child")] {
         let report = project.run(wrong, &[]);
         let pin = [("PROOFMARK_PIN", line_of(&report, "saved as: "))];
-        let warning = "warning: test pages::subject passes, but it ran only PROOFMARK_PIN";
-        assert_has(&project.run(mended, &pin), &["1 passed", warning]);
+        let note = "note: the test ran only PROOFMARK_PIN";
+        assert_has(&project.run(mended, &pin), &["1 passed", note]);
 
         // Without `--exact`, the pin may be that of another test.
         let among_others = project.run_with(&["pages::subject"], mended, &pin);

@@ -66,7 +66,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
 
     let repeated = run_inner("broken", ("PROOFMARK_PIN", file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(&output), "{repeated}");
-    assert!(run_inner("mended", ("PROOFMARK_PIN", file)).contains("passes, but it ran only PROOFMARK_PIN"));
+    assert!(run_inner("mended", ("PROOFMARK_PIN", file)).contains("note: the test ran only PROOFMARK_PIN"));
     let foreign = format!("{file}.foreign");
     fs::write(&foreign, fs::read_to_string(file).unwrap().replace(r#""test": ""#, r#""test": "other::"#)).unwrap();
     let searched = run_inner("mended", ("PROOFMARK_PIN", &foreign));

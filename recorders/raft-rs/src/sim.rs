@@ -155,9 +155,11 @@ impl Simulation {
     /// [`Trace::assert_valid`], which describes `file`, followed by the faults and the commands that repeat it. These
     /// environment variables change what is run:
     ///
-    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
-    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_PLAN`: the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: this seed.
     /// - `PROOFMARK_SEEDS`: this number of seeds.
+    ///
+    /// They replace the usual runs only in a test that `--exact` names. In any other, they can only add runs.
     ///
     /// # Panics
     /// If a run fails, or raft-rs refuses the configuration.

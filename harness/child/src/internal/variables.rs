@@ -8,7 +8,6 @@
 
 use super::process::given_arguments;
 use super::repeat::test_name;
-use super::reservation;
 use super::terminal::plain;
 use proofmark_text::parse_positive_duration;
 use std::env;
@@ -66,14 +65,14 @@ pub fn is_counterexample(text: &str) -> bool {
     serde_json::from_str::<serde_json::Value>(text).is_ok_and(|file| file.get("schema").is_some())
 }
 
-/// Returns whether the test ends, now that `PROOFMARK_PIN` has passed, and then prints a warning that says so.
+/// Returns whether the test ends, now that `PROOFMARK_PIN` has passed, and then prints a note that says so.
 ///
 /// Only a test that the command names with `--exact` ends. Any other may not be the pin's own, and runs as usual.
 #[must_use]
 pub fn ends_after_pin(file: &Path) -> bool {
     let ends = is_selected_alone();
     if ends {
-        reservation::print(&plain(&format!("it ran only PROOFMARK_PIN, {}", file.display())));
+        note(&format!("the test ran only PROOFMARK_PIN, {}", file.display()));
     }
     ends
 }
@@ -89,10 +88,14 @@ pub fn is_selected_alone() -> bool {
 /// Tells a user who has asked for this test that it does not use the pin.
 pub fn note_unused(file: &Path, reason: &str) {
     if is_selected_alone() {
-        let note = format!("note: PROOFMARK_PIN, {}, is not used, so the whole check runs: {reason}", file.display());
-        // libtest would hide the text of `eprintln!` if the test passes.
-        let _ = io::stderr().write_all(format!("{}\n", plain(&note)).as_bytes());
+        note(&format!("PROOFMARK_PIN, {}, is not used, so the whole check runs: {reason}", file.display()));
     }
+}
+
+/// Tells a user who has asked for this test what a variable has done to it.
+pub fn note(text: &str) {
+    // libtest would hide the text of `eprintln!` if the test passes.
+    let _ = io::stderr().write_all(format!("note: {}\n", plain(text)).as_bytes());
 }
 
 /// Returns the absolute path of a pin. Cargo runs a test in its package, but the user means the shell's directory.

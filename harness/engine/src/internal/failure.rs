@@ -2,7 +2,7 @@
 
 use super::explanation::explanation;
 use super::steps::{self, plain, plain_lines};
-use super::{model_failure, reservation, verdict};
+use super::{model_failure, verdict};
 use proofmark_check::counterexample_file::{Saved, counterexamples};
 use proofmark_check::source_location::Place;
 use proofmark_check::steps_text::{Format, UNSTYLED};
@@ -11,17 +11,13 @@ use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{AnyModel, Step};
 use std::fmt::Write as _;
 
-/// Fails the test unless the verdict is *ok*, and warns of a weak one. `next` says what to do about a violation.
+/// Fails the test unless the verdict is *ok*. `next` says what to do about a violation.
 ///
 /// # Panics
 /// Unless the verdict is *ok*.
 #[track_caller]
 pub fn require_ok(title: &str, judgement: &Judgement, next: &str) {
     require_ok_of(None, title, judgement, next);
-    let weaknesses: Vec<_> = verdict::gaps(judgement, &|_| false).into_iter().map(|gap| gap.reason).collect();
-    if !weaknesses.is_empty() {
-        reservation::print(&plain(&weaknesses.join("; ")));
-    }
 }
 
 /// Fails the test unless the verdict is *ok*. With the model, the page of a violation can show its processes and

@@ -38,7 +38,7 @@ pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
 }
 
 /// Returns a gap for each property that is [partly tested](partly_tested), unless the model trusts its boundary for it.
-pub(super) fn gaps(judgement: &Judgement, is_trusted: &dyn Fn(&str) -> bool) -> Vec<Gap> {
+pub fn gaps(judgement: &Judgement, is_trusted: &dyn Fn(&str) -> bool) -> Vec<Gap> {
     properties(judgement, PropertyVerdict::Holds)
         .filter(|JudgedProperty { name, witnessed, .. }| witnessed.contains_key(LEFT) && !is_trusted(name))
         .map(|JudgedProperty { name, .. }| {

@@ -42,8 +42,16 @@ struct State {
     named: Vec<PathBuf>,
     /// Number of hosts that wait for a thread outside of their run.
     waiting_hosts: AtomicUsize,
-    refusal: OnceLock<String>,
-    has_discarded: AtomicBool,
+    refusal: Notice,
+    discarded: Notice,
+}
+
+/// The first thing of one kind that the fence has done to a thread. The test's report explains it, if it comes in time.
+/// Otherwise it is printed, since nothing else would explain the thread's error or its lost data.
+#[derive(Default)]
+struct Notice {
+    text: OnceLock<String>,
+    is_told: AtomicBool,
 }
 
 impl Fence {
@@ -57,8 +65,8 @@ impl Fence {
             end: AtomicU64::new(u64::MAX),
             named: named.to_vec(),
             waiting_hosts: AtomicUsize::new(0),
-            refusal: OnceLock::new(),
-            has_discarded: AtomicBool::new(false),
+            refusal: Notice::default(),
+            discarded: Notice::default(),
         });
         fences.push(Arc::clone(&state));
         Self(state)
@@ -76,7 +84,7 @@ impl Fence {
 
     /// Returns the first change that the fence of this thread's test has refused, with the remedy.
     pub fn refusal() -> Option<String> {
-        State::current()?.refusal.get().cloned()
+        State::current()?.refusal.read()
     }
 
     /// Returns whether a `write` to a real file only appends, as to a log. The fence allows that.
@@ -84,17 +92,17 @@ impl Fence {
         changes::appends(descriptor)
     }
 
-    /// Tells the user, once in a test, that the writes to a real file are discarded.
-    pub fn note_discarded(path: &Path) {
-        if let Some(state) = State::current() {
-            state.note_discarded(path);
-        }
+    /// Returns a sentence about the first file to which the writes of an outside thread were discarded.
+    pub fn discarded(&self) -> Option<String> {
+        self.0.discarded.read()
     }
 }
 
 impl Drop for Fence {
     fn drop(&mut self) {
         self.0.end.store(tick(), SeqCst);
+        self.0.refusal.print();
+        self.0.discarded.print();
     }
 }
 
@@ -110,18 +118,37 @@ impl State {
              to a runtime or a pool that it has not started. Let each instance start its own threads, or name files \
              that need no faults in the test's `real_files`."
         );
-        // The test may have ended, and the error may reach another one.
-        if self.refusal.set(text.clone()).is_ok() {
-            warn(&text);
-        }
+        self.note(&self.refusal, text);
     }
 
     fn note_discarded(&self, path: &Path) {
-        if !self.has_discarded.swap(true, SeqCst) {
-            let path = path.display();
-            warn(&format!(
-                "Writes to the real {path} are discarded. To keep them, name it in the test's `real_files`."
-            ));
+        let text = format!(
+            "The writes of a thread outside of the simulation to the real {} are discarded. To keep them, name it in \
+             the test's `real_files`.",
+            path.display()
+        );
+        self.note(&self.discarded, text);
+    }
+
+    fn note(&self, notice: &Notice, text: String) {
+        if notice.text.set(text).is_ok() && self.end.load(SeqCst) != u64::MAX {
+            notice.print();
+        }
+    }
+}
+
+impl Notice {
+    /// Returns the text for a report.
+    fn read(&self) -> Option<String> {
+        self.text.get().inspect(|_| self.is_told.store(true, SeqCst)).cloned()
+    }
+
+    /// Prints the text unless a report has it. The test has ended, so its capture is gone.
+    fn print(&self) {
+        if let Some(text) = self.text.get()
+            && !self.is_told.swap(true, SeqCst)
+        {
+            _ = outside(|| io::stderr().write_all(format!("proofmark: {text}\n").as_bytes()));
         }
     }
 }
@@ -151,11 +178,6 @@ fn unobserved<R>(function: impl FnOnce() -> Option<R>) -> Option<R> {
     });
     IS_UNOBSERVED.set(false);
     result
-}
-
-/// Prints a line past the capture of a test's output.
-fn warn(text: &str) {
-    _ = outside(|| io::stderr().write_all(format!("proofmark: {text}\n").as_bytes()));
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

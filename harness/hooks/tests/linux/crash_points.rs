@@ -1,7 +1,7 @@
 //! Crash points of code that calls the C library.
 
-use crate::support::Mapping;
-use proofmark_sim::FaultKind;
+use crate::support::{self, Mapping};
+use proofmark_sim::{FaultKind, Verdict};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::driver::Result;
 use proofmark_testing::stateright::Model;
@@ -96,6 +96,10 @@ fn a_system_without_the_trap_is_a_gap() {
         assert!(report.contains(part), "{report}");
     }
     assert!(correct().accept(["no-system-call-trap"]).assert_ok().states > 0);
+
+    let simulated = support::run(10, None, |_| {});
+    assert_eq!(simulated.verdict(), Verdict::Incomplete, "{simulated}");
+    assert!(simulated.to_string().contains(r#"`.accept(["no-system-call-trap"])`"#), "{simulated}");
 }
 
 /// Lets `prctl` fail with `EINVAL` in this thread and its new ones, as Linux before 5.11 does for the trap.

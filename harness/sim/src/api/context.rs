@@ -58,6 +58,7 @@ pub fn disk_fault(kind: FaultKind) -> Option<Fault> {
     let is_error = matches!(kind, FaultKind::FailingDisk | FaultKind::FullDisk);
     assert!(is_error || kind == FaultKind::SlowDisk, "a {kind} is not injected by a disk");
     with_host(|world, host| {
+        world.faults.note_occasion(&[kind], host, world.now_ms);
         let fault = world.faults.server_fault(kind, host)?;
         fault.fire();
         let index = fault.index;

@@ -1,10 +1,12 @@
 //! The result of a simulation, and its text.
 
+use crate::campaign::gaps::NO_LISTENER;
 use crate::campaign::run::Run;
 use crate::campaign::statics::FirstRuns;
 use crate::campaign::{page, self_test};
 use crate::kernel::event::{Event, EventKind, Status};
 use crate::kernel::failure::Failure;
+use proofmark_child::internal::gaps::{self, Refusal};
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
 use proofmark_scenario::{FaultKind, Plan};
 use std::backtrace::BacktraceStatus;
@@ -18,6 +20,8 @@ use std::{fs, io};
 #[must_use = "check its verdict"]
 pub struct Report {
     tally: Tally,
+    /// A line about each accepted gap, unless there are others.
+    gaps: Result<Vec<String>, Refusal>,
     shown: Option<ShownRun>,
     others: Vec<Report>,
 }
@@ -26,16 +30,17 @@ pub struct Report {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verdict {
-    /// No run broke a rule, and at least one was not vacuous.
+    /// No run broke a rule, and the test [accepts](crate::Simulation::accept) each of its gaps.
     Ok,
     /// A run broke a rule.
     Violated,
     /// Two runs of one plan differed.
     Nondeterministic,
-    /// A host did something that cannot be simulated, the checker could not decide a history or a trace, or
-    /// the time limit has cut the search short.
+    /// A host did something that cannot be simulated, the checker could not decide a history or a trace, the
+    /// time limit has cut the search short, or a gap leaves the result in doubt.
     Incomplete,
-    /// In each run, no fault changed anything, or the history could not have shown a violation.
+    /// In each run, no fault changed anything, or the history could not have shown a violation. Or a gap shows that
+    /// the runs have left something out.
     Vacuous,
 }
 
@@ -55,6 +60,11 @@ pub(crate) struct ShownRun {
 pub(crate) struct Tally {
     runs: u64,
     vacuous: u64,
+    /// The number of runs other than those of pins, and of those among them that were not vacuous.
+    pub(crate) searched: u64,
+    pub(crate) tested: u64,
+    /// The number of runs that the search has added to close a gap.
+    pub(crate) added: u64,
     /// The number of runs that were variations, and of the situations that they could start from.
     pub(crate) variations: u64,
     pub(crate) situations: usize,
@@ -65,14 +75,16 @@ pub(crate) struct Tally {
     operations: Counts,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
+    /// The kinds of fault of disks and networks that could have changed a run.
+    pub(crate) occasions: BTreeSet<FaultKind>,
     /// The shapes of the episodes among those faults.
     pub(crate) coverage: Coverage,
     /// The number of faults that were aimed at each step.
     aimed: BTreeMap<&'static str, u64>,
     /// The number of steps of each action that the checks of traces have assumed.
-    assumed_steps: BTreeMap<String, u64>,
+    pub(crate) assumed_steps: BTreeMap<String, u64>,
     /// Whether any process has listened for the signal of a graceful stop.
-    has_listened: bool,
+    pub(crate) has_listened: bool,
     /// Whether any server has started a thread.
     has_threads: bool,
     /// Whether any run could have had observers, but had none.
@@ -80,6 +92,10 @@ pub(crate) struct Tally {
     pub(crate) first_runs: FirstRuns,
     /// Real files that hosts have used as logs. Each run may have its own, so the report names only the first.
     real_logs: BTreeSet<PathBuf>,
+    /// Real files to which the writes of hosts were discarded.
+    pub(crate) discarded: BTreeSet<PathBuf>,
+    /// A sentence about the discarded writes of a thread outside of the runs.
+    pub(crate) discarded_outside: Option<String>,
     /// The lowest seed whose history or trace is undecided.
     undecided: Option<Reservation>,
     /// The lowest seed whose history could not have shown a violation.
@@ -94,15 +110,13 @@ struct Reservation {
 }
 
 impl Report {
-    pub(crate) fn new(tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Self {
-        let mut runs: Vec<_> = shown.into_iter().collect();
+    pub(crate) fn new(tally: Tally, gaps: Result<Vec<String>, Refusal>, mut runs: Vec<ShownRun>) -> Self {
         // The first run decides the verdict, so a vacuous or incomplete one must not hide a violation.
         runs.sort_by_key(|shown| shown.run.failure.is_none() || shown.never_works());
         let mut runs = runs.into_iter();
         let shown = runs.next();
-        let others =
-            runs.map(|other| Self { tally: Tally::of(&other.run, true), shown: Some(other), others: Vec::new() });
-        Self { tally, shown, others: others.collect() }
+        let others = runs.map(|other| Self::new(Tally::of(&other.run, true), Ok(Vec::new()), vec![other]));
+        Self { tally, gaps, shown, others: others.collect() }
     }
 
     /// Returns a report for each further distinct failure of a simulation that
@@ -120,7 +134,11 @@ impl Report {
             Some(shown) if shown.other.is_some() => Verdict::Nondeterministic,
             _ if self.tally.undecided.is_some() || self.tally.reached_limit.is_some() => Verdict::Incomplete,
             _ if self.tally.vacuous == self.tally.runs => Verdict::Vacuous,
-            _ => Verdict::Ok,
+            _ => match self.gaps.as_ref().map_err(|refusal| refusal.verdict) {
+                Ok(_) => Verdict::Ok,
+                Err(gaps::Verdict::Incomplete) => Verdict::Incomplete,
+                Err(gaps::Verdict::Vacuous) => Verdict::Vacuous,
+            },
         }
     }
 
@@ -147,7 +165,7 @@ impl Report {
 
     /// Returns the number of faults of a kind that changed their run. A partition that held no message does not count.
     pub fn fired(&self, kind: FaultKind) -> u64 {
-        self.tally.fired.get(&kind).copied().unwrap_or(0)
+        self.tally.fired(kind)
     }
 
     /// Writes the [plan](Self::plan) to a file. Next to it, writes the timeline with the extension `html`, the clients'
@@ -173,17 +191,6 @@ impl Report {
         )
     }
 
-    /// Returns clauses that say why a pass is much weaker than it looks.
-    pub(crate) fn reservations(&self) -> Vec<String> {
-        let Tally { runs, vacuous, vacuous_pins, .. } = &self.tally;
-        let mut clauses = Vec::new();
-        if 2 * vacuous > *runs {
-            clauses.push(format!("{vacuous} of its {runs} runs were vacuous"));
-        }
-        clauses.extend(vacuous_pins.iter().map(|seed| format!("the pinned plan of seed {seed} is vacuous")));
-        clauses
-    }
-
     /// Returns the text of this report and the others, each followed by its appendix.
     pub(crate) fn text_with(&self, appendix: impl Fn(&Self) -> String) -> String {
         let reports = std::iter::once(self).chain(&self.others);
@@ -203,7 +210,7 @@ impl Report {
                 }
                 text
             }
-            _ => self.tally.text(self.verdict()),
+            _ => self.tally.text(&self.gaps),
         }
     }
 }
@@ -295,7 +302,11 @@ impl Tally {
 
     pub(crate) fn add(&mut self, run: &Run, is_saved: bool) {
         self.runs += 1;
-        self.vacuous += u64::from(run.is_vacuous(is_saved));
+        let is_vacuous = run.is_vacuous(is_saved);
+        self.vacuous += u64::from(is_vacuous);
+        self.searched += u64::from(!is_saved);
+        self.tested += u64::from(!is_saved && !is_vacuous);
+        self.occasions.extend(&run.occasions);
         self.operations.add(run.history.operations());
         for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
             *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
@@ -305,6 +316,7 @@ impl Tally {
         self.lacks_observers |= run.lacks_observers;
         self.first_runs.add(run);
         self.real_logs.extend(run.real_log.clone());
+        self.discarded.extend(run.discarded.clone());
         for (action, count) in &run.trace.assumed_steps {
             *self.assumed_steps.entry(action.clone()).or_default() += count;
         }
@@ -324,21 +336,35 @@ impl Tally {
         }
     }
 
-    fn text(&self, verdict: Verdict) -> ReportText {
+    /// Returns the number of faults of a kind that changed their run.
+    pub(crate) fn fired(&self, kind: FaultKind) -> u64 {
+        self.fired.get(&kind).copied().unwrap_or(0)
+    }
+
+    /// Returns how many more runs must test something. Half of those that the test has asked for suffice.
+    pub(crate) fn missing_runs(&self) -> u64 {
+        (self.searched - self.added).div_ceil(2).saturating_sub(self.tested)
+    }
+
+    fn text(&self, gaps: &Result<Vec<String>, Refusal>) -> ReportText {
         let mut lines = Vec::new();
-        let mut text = match (&self.undecided, self.reached_limit) {
-            (Some(Reservation { seed, reason }), _) => {
+        let mut text = match (&self.undecided, self.reached_limit, gaps) {
+            (Some(Reservation { seed, reason }), ..) => {
                 lines.push(reason.clone());
                 ReportText::new("incomplete", None, &format!("the run of seed {seed}"))
             }
-            (None, Some(limit)) => {
+            (None, Some(limit), _) => {
                 lines.push("No run so far broke a rule. Raise the limit, or ask for fewer `seeds`.".to_owned());
                 ReportText::new("incomplete", None, &format!("the search reached its `time_limit` of {limit:?}"))
             }
-            (None, None) if verdict == Verdict::Vacuous => ReportText::new("vacuous", None, NOTHING_TESTED),
-            (None, None) => ReportText::new("ok", None, "no run broke a rule"),
+            _ if self.vacuous == self.runs => ReportText::new("vacuous", None, NOTHING_TESTED),
+            (.., Err(refusal)) => ReportText::new(refusal.verdict.name(), None, &refusal.text),
+            (.., Ok(_)) => ReportText::new("ok", None, "no run broke a rule"),
         };
         lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
+        if self.added > 0 {
+            lines.push(format!("runs added for faults that had not fired, or for vacuous runs: {}", self.added));
+        }
         if let Some(Reservation { seed, reason }) = &self.unobserved {
             lines.push(format!("seed {seed} is vacuous: {reason}"));
         }
@@ -362,32 +388,33 @@ impl Tally {
         if self.variations > 0 {
             lines.push(format!("variations: {}, from {} situations", self.variations, self.situations));
         }
-        for seed in &self.vacuous_pins {
-            lines.push(format!("note: the pinned plan of seed {seed} is vacuous, so it no longer tests anything."));
-        }
-        if let Some(path) = self.real_logs.first() {
-            lines.push(format!("note: a host has written to the real {}, {REAL_LOG}", path.display()));
-        }
-        if !self.has_listened && self.fired.get(&FaultKind::GracefulStop) > Some(&0) {
-            lines.push(format!("note: {NO_LISTENER}"));
-        }
-        if self.lacks_observers {
-            lines.push(format!("note: {NO_OBSERVERS}"));
-        }
-        if self.has_threads {
-            lines.push(format!("note: {UNEXPLORED_RACES}"));
-        }
-        if !proofmark_hooks::IS_AVAILABLE {
-            lines.push(format!("note: {NO_HOOKS}"));
-        } else if !crate::kernel::system::sees_raw_calls() {
-            lines.push(format!("note: {NO_RAW_CALLS}"));
-        }
-        lines.extend(self_test::findings().notes.iter().map(|note| format!("note: {note}")));
-        if !cfg!(tokio_unstable) {
-            lines.push(format!("note: {MISSING_FLAG}"));
-        }
+        lines.extend(gaps.iter().flatten().cloned());
+        lines.extend(self.notes().iter().map(|note| format!("note: {note}")));
         text.add_lines(lines);
         text
+    }
+
+    /// Returns sentences about the limits of the runs that break no promise of the test.
+    fn notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if let Some(path) = self.real_logs.difference(&self.discarded).next() {
+            notes.push(format!("a host has appended to the real {}, which has no faults.", path.display()));
+        }
+        notes.extend(self.discarded_outside.clone());
+        if !self.has_listened && self.fired(FaultKind::GracefulStop) > 0 {
+            notes.push(format!("{NO_LISTENER}."));
+        }
+        if self.lacks_observers {
+            notes.push(NO_OBSERVERS.to_owned());
+        }
+        if self.has_threads {
+            notes.push(UNEXPLORED_RACES.to_owned());
+        }
+        notes.extend_from_slice(&self_test::findings().notes);
+        if !cfg!(tokio_unstable) {
+            notes.push(MISSING_FLAG.to_owned());
+        }
+        notes
     }
 }
 
@@ -435,16 +462,11 @@ const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not de
                             RUSTFLAGS='--cfg tokio_unstable'.";
 const UNSYNCED_NAMES: &str = "A file's name is durable only after a directory sync. If the program may rely on ext4, \
                               call `Simulation::durability(Durability::Ext4)`.";
-const REAL_LOG: &str = "and the data was discarded. If it is only a log, name it in `Simulation::real_files`.";
-const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`.";
 const NO_OBSERVERS: &str = "the cluster has no observers. If its servers have a leader or a lease, call \
                             `Cluster::observers`, which shows what a replaced leader still answers.";
 const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \
                                 and deadlocks that need this were not explored. Check such code with `Threads`: see \
                                 docs/how-to/threads.md.";
-const NO_HOOKS: &str = "this build has no hooks, so any use of real clocks, files, sockets or threads went unnoticed.";
-const NO_RAW_CALLS: &str = "this system cannot trap system calls, so a call without a hook reaches the real kernel \
-                            unnoticed. For rustix and tempfile, build with RUSTFLAGS='--cfg rustix_use_libc'.";
 const CAUSES_WITHOUT_HOOKS: &[&str] = &[
     "The order of a `HashMap` or `HashSet`. Use `BTreeMap`, `IndexMap` or a fixed hasher.",
     "Random numbers and UUIDs. Use `proofmark_sim::random`.",

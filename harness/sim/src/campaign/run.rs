@@ -16,7 +16,8 @@ use crate::kernel::world::{self, Options, World};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_hooks::{Fence, outside};
 use proofmark_scenario::run::{Ending, Errors, Evidence, Finding, Rule};
-use proofmark_scenario::{Nemesis, Plan};
+use proofmark_scenario::{FaultKind, Nemesis, Plan};
+use std::collections::BTreeSet;
 use std::mem::take;
 use std::num::NonZero;
 use std::path::PathBuf;
@@ -48,6 +49,8 @@ pub(crate) struct Run {
     pub(crate) escape: Option<String>,
     /// One of the real files that hosts have used as logs.
     pub(crate) real_log: Option<PathBuf>,
+    /// The first real file to which the writes of a host were discarded.
+    pub(crate) discarded: Option<PathBuf>,
     /// Whether a crash has lost names that the rules of ext4 might have kept.
     pub(crate) needs_synced_names: bool,
     /// Whether a server has started a thread.
@@ -57,6 +60,8 @@ pub(crate) struct Run {
     may_be_disturbed: bool,
     /// Whether each fault of the plan has changed the run.
     pub(crate) fired: Vec<bool>,
+    /// The kinds of fault of disks and networks that could have changed it.
+    pub(crate) occasions: BTreeSet<FaultKind>,
     /// The step of each fault that this run has added to its plan.
     pub(crate) aimed: Vec<&'static str>,
     pub(crate) trace: CheckedTrace,
@@ -170,11 +175,13 @@ impl Run {
             further_failures: Vec::new(),
             escape: None,
             real_log: None,
+            discarded: None,
             needs_synced_names: false,
             has_threads: false,
             is_disturbed: false,
             may_be_disturbed: false,
             fired: Vec::new(),
+            occasions: BTreeSet::new(),
             aimed: Vec::new(),
             trace: CheckedTrace::default(),
         }
@@ -204,7 +211,9 @@ impl Run {
             run.aimed = take(&mut world.aiming.aimed);
             run.plan.clone_from(&world.faults.plan);
             run.fired = world.faults.injections.iter().map(|fault| fault.has_fired).collect();
+            run.occasions = take(&mut world.faults.occasions);
             run.escape = shared.escape.get().cloned();
+            run.discarded = shared.discarded.get().cloned();
             run.has_threads = world.threading.has_threaded_server;
             run.real_log = world.real_logs.first().cloned();
             let has_lost_name = run.events.iter().any(|it| matches!(it.kind, EventKind::Loss { is_name: true, .. }));

@@ -6,9 +6,10 @@
 use crate::campaign::report::{ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::simulation::Simulation;
-use crate::campaign::windows;
+use crate::campaign::{gaps, windows};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::{self, Pace};
+use proofmark_scenario::FaultKind;
 use proofmark_scenario::run::Coverage;
 use proofmark_scenario::search::{Corpus, Distinct, Observation, Signature, Variation, find_first, processors};
 use std::collections::BTreeMap;
@@ -41,10 +42,11 @@ pub(crate) fn run(simulation: &Simulation, budget: Budget, tally: &Mutex<Tally>)
         corpus: Corpus::default(),
         failures: Distinct::default(),
         start,
+        has_failed: false,
         is_cut_short: false,
         pace: Pace::default(),
     };
-    let last = search.run_batches();
+    let last = search.run_batches().or_else(|| search.close_gaps());
     lock(tally).situations = search.corpus.situations();
     if search.is_cut_short {
         lock(tally).reached_limit = simulation.time_limit;
@@ -61,6 +63,7 @@ struct Search<'a> {
     corpus: Corpus,
     failures: Distinct<ShownRun>,
     start: Instant,
+    has_failed: bool,
     /// Whether the time limit has left a job undone.
     is_cut_short: bool,
     pace: Pace,
@@ -71,6 +74,8 @@ enum Job {
     Seed(u64),
     /// A variation with its number, which counts from 1.
     Variation(u64, Variation),
+    /// The seed with this index, which is beyond the budget. With a list, it has only those kinds of fault.
+    Added(u64, Option<Vec<FaultKind>>),
 }
 
 enum Outcome {
@@ -115,6 +120,47 @@ impl Search<'_> {
         }
     }
 
+    /// Runs further seeds until each kind of fault has fired and enough runs have tested something, unless the test
+    /// accepts these gaps. Returns the run that has ended this early, if any.
+    fn close_gaps(&mut self) -> Option<ShownRun> {
+        let simulation = self.simulation;
+        let most_runs = lock(self.tally).searched.max(MIN_ADDED_RUNS);
+        let mut added = 0;
+        while added < most_runs && !self.has_failed && !self.is_cut_short {
+            let first = self.budget.seeds + added;
+            let tally = lock(self.tally);
+            let idle = gaps::of_idle_kinds(simulation, &tally).into_iter();
+            let idle: Vec<_> = idle.filter(|(_, gap)| !simulation.accepted.includes(gap)).map(|it| it.0).collect();
+            let jobs: Vec<_> = if gaps::of_vacuous_runs(&tally).is_some_and(|gap| !simulation.accepted.includes(&gap)) {
+                (first..first + tally.missing_runs().min(most_runs - added)).map(|at| Job::Added(at, None)).collect()
+            } else if idle.is_empty() {
+                return None;
+            } else {
+                // Some programs use their disks and connections mostly when they recover.
+                let job = |index, restarts| Job::Added(index, Some(self.kinds_for(&idle, restarts)));
+                vec![job(first, false), job(first + 1, true)]
+            };
+            drop(tally);
+
+            added += jobs.len() as u64;
+            if let Some(last) = self.run_batch(&jobs) {
+                return Some(last);
+            }
+        }
+        None
+    }
+
+    /// Returns the kinds for a run in which the idle ones are likely to fire: these, and those that they need.
+    fn kinds_for(&self, idle: &[FaultKind], with_restarts: bool) -> Vec<FaultKind> {
+        let is_needed = |kind: &FaultKind| match kind {
+            FaultKind::Crash => with_restarts || idle.contains(&FaultKind::TornWrite),
+            FaultKind::Kill => with_restarts,
+            FaultKind::FailingDisk => idle.contains(&FaultKind::DiscardingSync),
+            _ => false,
+        };
+        self.simulation.kinds.iter().copied().filter(|kind| idle.contains(kind) || is_needed(kind)).collect()
+    }
+
     fn run_batch(&mut self, jobs: &[Job]) -> Option<ShownRun> {
         let outcomes = Mutex::new(BTreeMap::new());
         find_first(processors(), jobs.len() as u64, |index| {
@@ -128,7 +174,10 @@ impl Search<'_> {
             match outcome {
                 Outcome::Passed(None) => {}
                 Outcome::Passed(Some(observation)) => self.corpus.add(*observation),
-                Outcome::Failed(signature, shown) => self.failures.add(signature, *shown),
+                Outcome::Failed(signature, shown) => {
+                    self.has_failed = true;
+                    self.failures.add(signature, *shown);
+                }
                 Outcome::Final(shown) => return Some(*shown),
                 Outcome::Late => self.is_cut_short = true,
             }
@@ -164,6 +213,18 @@ impl Search<'_> {
                     Some(format!("This is variation {number}. To repeat it, replay its plan, not its seed."));
                 self.judge(shown, changed_ms)
             }
+            Job::Added(index, ref kinds) => {
+                let seed = simulation.seed_at(index);
+                let mut nemesis = simulation.nemesis(seed);
+                if let Some(kinds) = kinds {
+                    nemesis.kinds.clone_from(kinds);
+                }
+                let run = Run::of_seed(simulation, &nemesis, seed);
+                lock(self.tally).add(&run, false);
+                lock(self.tally).added += 1;
+                let variation = kinds.as_ref().map(|_| FOR_IDLE_KINDS.to_owned());
+                self.judge(ShownRun { variation, ..simulation.examine(run, false) }, 0)
+            }
         }
     }
 
@@ -194,3 +255,7 @@ const BATCH_GROWTH: u64 = 32;
 /// The first seeds, and then one in each interval, run twice to check that runs are deterministic.
 const REPEATED_SEEDS: u64 = 3;
 const REPEAT_INTERVAL: u64 = 32;
+/// A search adds at most as many runs as it has had, or this number. With fewer, chance would leave gaps open.
+const MIN_ADDED_RUNS: u64 = 64;
+const FOR_IDLE_KINDS: &str =
+    "This run was added for the faults that had not fired. To repeat it, replay its plan, not its seed.";

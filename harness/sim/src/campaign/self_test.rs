@@ -27,6 +27,8 @@ pub(super) struct Findings {
     pub(super) refusal: Option<String>,
     /// Whether tasks are on time only if their hosts run in every millisecond.
     pub(super) needs_every_tick: bool,
+    /// Whether tokio does not let the simulator preempt tasks.
+    pub(super) cannot_preempt: bool,
     /// The lines for each report.
     pub(super) notes: Vec<String>,
     /// Further reasons why two runs of a plan may differ.
@@ -37,9 +39,7 @@ pub(super) struct Findings {
 pub(super) fn findings() -> &'static Findings {
     static FINDINGS: LazyLock<Findings> = LazyLock::new(|| {
         let mut findings = Findings::of_timing(test_timing);
-        if !preemption::can_shorten_budget() {
-            findings.notes.push(NO_BUDGET.to_owned());
-        }
+        findings.cannot_preempt = !preemption::can_shorten_budget();
         if !can_seed_fastrand() {
             findings.causes_of_differences.push(UNSEEDED_FASTRAND);
         }
@@ -169,8 +169,6 @@ const HOST: usize = 0;
 const WAKEUPS_MS: [u64; 2] = [5, 10];
 const DURATION_MS: u64 = 100;
 const REMEDY: &str = "Update proofmark, or run `cargo update tokio --precise 1.55.1`.";
-const NO_BUDGET: &str = "this version of tokio does not let the simulator preempt tasks, so races that need it were \
-                         not explored.";
 const UNSEEDED_FASTRAND: &str = "This version of fastrand, which runs may fail to seed. Call `fastrand::seed` at the \
                                  end of the setup.";
 const FAIR_LOCKS: &str = "The locks of parking_lot, whose fairness the simulator could not turn off. Use fewer threads, \

@@ -4,10 +4,11 @@ use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
-use crate::campaign::{statics, test};
+use crate::campaign::{gaps, statics, test};
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::DEFAULT_SETTINGS;
 use crate::kernel::world::Options;
+use proofmark_child::internal::gaps::{Accepted, Gap};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::{self, Pace};
 use proofmark_disk::Durability;
@@ -41,11 +42,11 @@ pub struct Simulation {
     variations: Option<u64>,
     pub(crate) keeps_going: bool,
     shrinks: bool,
-    kinds: Vec<FaultKind>,
+    pub(super) kinds: Vec<FaultKind>,
     /// The kinds that `without` has named, and no later call of `faults`.
     excluded: Vec<FaultKind>,
     /// The kinds that the last call of `faults` has named.
-    listed: Vec<FaultKind>,
+    pub(super) listed: Vec<FaultKind>,
     /// The kinds that one call of `faults` has named, and that another has replaced by new ones.
     replaced: Vec<FaultKind>,
     socket_buffer: Option<usize>,
@@ -53,6 +54,7 @@ pub struct Simulation {
     real_files: Vec<PathBuf>,
     pub(super) pinned: Vec<Plan>,
     pin_seeds: u64,
+    pub(super) accepted: Accepted,
 }
 
 impl Simulation {
@@ -84,10 +86,12 @@ impl Simulation {
             real_files: Vec::new(),
             pinned: Vec::new(),
             pin_seeds: saved::PIN_SEEDS,
+            accepted: Accepted::default(),
         }
     }
 
-    /// Sets the number of seeds. The default is 100.
+    /// Sets the number of seeds. The default is 100. More follow while a kind of fault has not fired, or most runs are
+    /// vacuous.
     ///
     /// If a cluster has [observers](Cluster::observers), and neither this nor [`variations`](Self::variations) is set,
     /// its 100 runs are 25 seeds with three variations each.
@@ -207,6 +211,8 @@ impl Simulation {
 
     /// Allows only these kinds of fault, in place of any earlier choice. The default is [`FaultKind::DEFAULT`].
     ///
+    /// Each of them must have an effect. A later call may narrow the list, but one that swaps kinds leaves a gap.
+    ///
     /// # Panics
     /// If a kind is neither among those, nor one that [`all_faults`](Self::all_faults) adds.
     #[track_caller]
@@ -308,16 +314,21 @@ impl Simulation {
         Self { pin_seeds, ..self }
     }
 
-    /// Runs the simulation, and fails the test unless its verdict is [`Ok`](crate::Verdict::Ok). It warns if most runs were
-    /// vacuous, or all those of a pinned plan.
+    /// Accepts gaps by the names that a failed test prints, such as `ineffective-fault:loss` or `no-hooks`. A gap is a
+    /// promise of the test that its runs have not checked. A name that matches none is ignored.
+    pub fn accept<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.accepted.extend(names);
+        self
+    }
+
+    /// Runs the simulation, and fails the test unless its verdict is [`Ok`](crate::Verdict::Ok).
     ///
     /// The run that failed is saved in `.proofmark/sim`, and repeated last so that its output can be marked. These
-    /// environment variables change what is run:
+    /// environment variables change what is run. The first four shorten only a test that `--exact` names.
     ///
-    /// - `PROOFMARK_PIN`: first the plan in this file, as a pin. The test ends there if that fails, or if the command
-    ///   selects the test with `--exact`. Any other test skips a plan with a kind of fault that it excludes.
-    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
-    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_PIN`: first the plan in this file, as a pin. Other tests skip a plan with faults that they exclude.
+    /// - `PROOFMARK_PLAN`: likewise, but without further seeds.
+    /// - `PROOFMARK_SEED`: first this seed.
     /// - `PROOFMARK_SEEDS`: this number of seeds.
     /// - `PROOFMARK_TIME_LIMIT`: this [`time_limit`](Self::time_limit), such as `90s` or `5m`.
     ///
@@ -335,13 +346,14 @@ impl Simulation {
     /// If the cluster has no server, has a workload or observers but no client, or
     /// if `setup` or the workload's checker panics.
     pub fn run(&self) -> Report {
-        let _fence = TestFence::new(&self.real_files);
+        let fence = TestFence::new(&self.real_files);
         let tally = Mutex::new(Tally::new(&self.kinds));
         let shown = match self.pinned.iter().find_map(|pin| self.run_pin(pin, &tally)) {
             Some(shown) => vec![shown],
             None => search::run(self, self.budget(), &tally).into_iter().map(|shown| self.shrink(shown)).collect(),
         };
-        self.report(tally.into_inner().unwrap_or_else(PoisonError::into_inner), shown)
+        let tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+        self.report(&fence, gaps::of_search(self, &tally), tally, shown)
     }
 
     /// Runs one plan twice, and does not shrink it. The report has its run even if that passes.
@@ -350,9 +362,9 @@ impl Simulation {
     /// If the plan does not fit the cluster.
     pub fn replay(&self, plan: &Plan) -> Result<Report, PlanError> {
         self.validate(plan)?;
-        let _fence = TestFence::new(&self.real_files);
+        let fence = TestFence::new(&self.real_files);
         let run = Run::of(self, plan);
-        Ok(self.report(Tally::of(&run, true), Some(self.run_again(run))))
+        Ok(self.report(&fence, Vec::new(), Tally::of(&run, true), vec![self.run_again(run)]))
     }
 
     pub(crate) fn options(&self) -> Options {
@@ -366,6 +378,10 @@ impl Simulation {
             max_memory: None,
             real_files: self.real_files.clone(),
         }
+    }
+
+    pub(crate) fn duration_ms(&self) -> u64 {
+        self.duration_ms.unwrap_or(10 * self.timeout_ms)
     }
 
     pub(crate) fn recovery_ms(&self) -> u64 {
@@ -384,16 +400,12 @@ impl Simulation {
         Budget { seeds: self.seeds.unwrap_or(DEFAULT_RUNS), variations: self.variations.unwrap_or(0), min_runs: 0 }
     }
 
-    /// Returns a clause about the kinds of fault that the test has asked for, and has lost without excluding them.
-    pub(super) fn replaced_faults(&self) -> Option<String> {
+    /// Returns the kinds of fault that the test has asked for, and has lost without excluding them.
+    pub(super) fn replaced_kinds(&self) -> Vec<FaultKind> {
         let is_lost = |kind: &FaultKind| {
             self.replaced.contains(kind) && !self.kinds.contains(kind) && !self.excluded.contains(kind)
         };
-        let lost: Vec<_> = all_kinds().into_iter().filter(is_lost).map(|kind| kind.to_string()).collect();
-        if lost.is_empty() {
-            return None;
-        }
-        Some(format!("a later call of `faults` has dropped {} (list all kinds in one call)", lost.join(", ")))
+        all_kinds().into_iter().filter(is_lost).collect()
     }
 
     /// Returns whether the test allows each kind of fault in a plan.
@@ -403,9 +415,9 @@ impl Simulation {
 
     /// Runs one seed without the pins, and shrinks its failure.
     pub(super) fn run_only_seed(&self, seed: u64) -> Report {
-        let _fence = TestFence::new(&self.real_files);
+        let fence = TestFence::new(&self.real_files);
         let (run, _) = self.run_seed(seed);
-        self.report(Tally::of(&run, false), Some(self.shrink(self.run_again(run))))
+        self.report(&fence, Vec::new(), Tally::of(&run, false), vec![self.shrink(self.run_again(run))])
     }
 
     /// Runs a plan once more, only for what the program prints.
@@ -414,15 +426,19 @@ impl Simulation {
         Run::of(self, plan);
     }
 
-    fn report(&self, tally: Tally, shown: impl IntoIterator<Item = ShownRun>) -> Report {
-        let mut shown: Vec<_> = shown.into_iter().collect();
+    /// Returns the report of runs. `gaps` are those that only a whole search can have.
+    fn report(&self, fence: &TestFence, mut gaps: Vec<Gap>, mut tally: Tally, mut shown: Vec<ShownRun>) -> Report {
         for shown in &mut shown {
             statics::diagnose(self, &tally.first_runs, &mut shown.run);
             if shown.other.is_none() {
                 self.advise_on_instants(&mut shown.run);
             }
         }
-        Report::new(tally, shown)
+        if !shown.iter().any(ShownRun::is_remarkable) {
+            tally.discarded_outside = fence.discarded();
+        }
+        gaps.extend(gaps::of_runs(self, &tally));
+        Report::new(tally, self.accepted.check(&gaps), shown)
     }
 
     /// Names `distinct_instants` in a failure that does not occur with it.
@@ -490,7 +506,7 @@ impl Simulation {
         nemesis.abilities.knows_leader = true;
         nemesis.abilities.has_disk_model = true;
         nemesis.timeout_ms = self.timeout_ms;
-        nemesis.duration_ms = self.duration_ms.unwrap_or(10 * self.timeout_ms);
+        nemesis.duration_ms = self.duration_ms();
         nemesis.abilities.has_observers = cluster.observer_counts().count() > 0;
         nemesis
     }

@@ -3,10 +3,10 @@
 use crate::campaign::cluster::Error;
 use crate::campaign::report::{Report, Verdict};
 use crate::campaign::simulation::{DEFAULT_RUNS, Simulation};
+use proofmark_child::internal::output;
 use proofmark_child::internal::repeat::Repeat;
 use proofmark_child::internal::terminal::plain;
 use proofmark_child::internal::variables::{self, Variables};
-use proofmark_child::internal::{output, reservation};
 use proofmark_scenario::Plan;
 use proofmark_scenario::run::Rule;
 use proofmark_scenario::saved::{self, Requested};
@@ -23,11 +23,6 @@ pub(super) fn assert_ok(simulation: &Simulation) {
     let message = report.text_with(save_run);
     assert!(report.verdict() == Verdict::Ok, "{message}");
     println!("{message}");
-
-    let clauses: Vec<_> = report.reservations().into_iter().chain(simulation.replaced_faults()).collect();
-    if !clauses.is_empty() {
-        reservation::print(&clauses.join(", and "));
-    }
 }
 
 fn run_as_requested(simulation: &Simulation) -> Result<Report, String> {
@@ -43,24 +38,43 @@ fn run_as_requested(simulation: &Simulation) -> Result<Report, String> {
 
     let mut simulation = simulation.clone();
     simulation.time_limit = variables.time_limit.or(simulation.time_limit);
-    match Requested::from_env(simulation.seeds.unwrap_or(DEFAULT_RUNS), !simulation.pinned.is_empty())? {
-        Requested::Plan(file) => {
-            let replay = || Ok(simulation.replay(&Plan::from_json(&saved::read(&file)?)?)?);
-            let report = replay().map_err(|error: Error| format!("cannot replay {}: {error}", file.display()))?;
-            Ok(of_single_run(report, "the plan in PROOFMARK_PLAN"))
+    let own_seeds = simulation.seeds.unwrap_or(DEFAULT_RUNS);
+    let is_alone = variables::is_selected_alone();
+    let parts = Requested::from_env(own_seeds, !simulation.pinned.is_empty(), is_alone)?;
+
+    let mut single = None;
+    for part in &parts {
+        match *part {
+            Requested::Plan(ref file) => single = run_given_plan(&simulation, file, is_alone)?,
+            Requested::Seed(seed) if is_alone => single = Some(simulation.run_only_seed(seed)),
+            Requested::Seed(seed) => simulation = simulation.seed(seed),
+            // Without a number of seeds, a cluster with observers gets variations.
+            Requested::Seeds(seeds) if seeds != own_seeds || is_alone && is_set("PROOFMARK_SEEDS") => {
+                simulation = simulation.seeds(seeds);
+            }
+            Requested::Seeds(_) => {}
         }
-        Requested::Seed(seed) => Ok(of_single_run(simulation.run_only_seed(seed), "the seed in PROOFMARK_SEED")),
-        Requested::Seeds(seeds) if is_set("PROOFMARK_SEEDS") => Ok(simulation.seeds(seeds).run()),
-        Requested::Seeds(_) => Ok(simulation.run()),
     }
+
+    let report = single.unwrap_or_else(|| simulation.run());
+    if let (Verdict::Ok, Some(clause)) = (report.verdict(), Requested::describe_shortening(&parts, own_seeds)) {
+        variables::note(&clause);
+    }
+    Ok(report)
 }
 
-/// Returns the report of a run that has replaced the search, and warns if it passes.
-fn of_single_run(report: Report, run: &str) -> Report {
-    if report.verdict() == Verdict::Ok {
-        reservation::print(&format!("it ran only {run}"));
-    }
-    report
+/// Runs the plan in `PROOFMARK_PLAN`, and returns its report unless the test must go on as usual.
+fn run_given_plan(simulation: &Simulation, file: &Path, is_alone: bool) -> Result<Option<Report>, String> {
+    let replay = || {
+        let plan = Plan::from_json(&saved::read(file)?)?;
+        // The plan may be that of another test, which has other hosts or must survive more.
+        if !is_alone && (simulation.validate(&plan).is_err() || !simulation.injects_faults_of(&plan)) {
+            return Ok(None);
+        }
+        let report = simulation.replay(&plan)?;
+        Ok(Some(report).filter(|report| is_alone || !matches!(report.verdict(), Verdict::Ok | Verdict::Vacuous)))
+    };
+    replay().map_err(|error: Error| format!("cannot replay {}: {error}", file.display()))
 }
 
 /// Runs the plan in `PROOFMARK_PIN`, and returns its report unless the test must go on as usual.

@@ -1,4 +1,5 @@
-//! The kinds of gaps of a test of crash points. Such a test can also have those of its driver.
+//! The kinds of gaps of a test of crash points. Such a test can also have those of its driver, and two of a
+//! simulation.
 
 proofmark_child::gap_kinds! {
     UNTRIED_FAULTS = "untried-faults", Incomplete,
@@ -7,9 +8,6 @@ proofmark_child::gap_kinds! {
         "Enable a restart in every state, also after a restart, and keep internal steps within the boundary.";
     UNREPEATABLE_CHOICES = "unrepeatable-choices", Incomplete,
         "Make the code's choices deterministic. They may depend on a `static` or on an address.";
-    NO_SYSTEM_CALL_TRAP = "no-system-call-trap", Incomplete,
-        "The trap needs x86-64 and Linux 5.11. Elsewhere, make sure that the code makes all its calls through libc, \
-         as rustix does with `RUSTFLAGS='--cfg rustix_use_libc'`.";
     MOSTLY_KNOWN_FAILURES = "mostly-known-failures", Vacuous,
         "Mend that failure, or exclude the fault that causes it with `without`.";
 }

@@ -24,6 +24,7 @@ use proofmark_hooks::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
 use std::panic::{self, AssertUnwindSafe};
+use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::{mem, thread};
@@ -34,6 +35,8 @@ pub(super) struct Hosts {
     seed: u64,
     /// The first thing that the code has done and that cannot be simulated.
     pub(super) escape: OnceLock<String>,
+    /// The first real file to which the writes of the code were discarded.
+    pub(super) discarded: OnceLock<PathBuf>,
     pub(super) polling: Arc<Polling>,
 }
 
@@ -88,6 +91,7 @@ impl Hosts {
             options: world::Options { sync_ms: 0..1, max_memory: Some(options.max_run_memory), ..simulation.options() },
             seed,
             escape: OnceLock::new(),
+            discarded: OnceLock::new(),
             polling: Arc::default(),
         }
     }
@@ -197,6 +201,9 @@ impl Hosts {
     fn note_escape(&self, shared: &Shared) {
         if let Some(escape) = Fence::refusal().or_else(|| shared.escape.get().cloned()) {
             _ = self.escape.set(escape);
+        }
+        if let Some(path) = shared.discarded.get() {
+            _ = self.discarded.set(path.clone());
         }
     }
 }

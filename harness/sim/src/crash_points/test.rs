@@ -1,12 +1,13 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
-use super::gaps::{MOSTLY_KNOWN_FAILURES, NO_SYSTEM_CALL_TRAP, PARTLY_JUDGED, UNREPEATABLE_CHOICES, UNTRIED_FAULTS};
+use super::gaps::{MOSTLY_KNOWN_FAILURES, PARTLY_JUDGED, UNREPEATABLE_CHOICES, UNTRIED_FAULTS};
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
 use super::pins::{self, Given};
 use super::schedule::{Run, label};
 use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, process_ids};
+use crate::campaign::gaps::{of_discarded_writes, of_machine};
 use crate::campaign::statics;
 use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
@@ -38,7 +39,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
     };
 
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
-    let _fence = hosts.fence();
+    let fence = hosts.fence();
     // The machine replaces a missing value by its own default.
     let long_walk_steps = link.options.walk_steps;
     link.run_on(hosts.clone());
@@ -108,7 +109,8 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         Ok::<_, Infallible>(test.judge(given.as_ref(), &outcome.gaps))
     });
     match verdict {
-        Ok(coverage) => {
+        Ok(mut coverage) => {
+            coverage.reservations.extend(fence.discarded());
             println!("{name} conforms: {coverage}\nWithout faults, {}", plain_lines(&outcome.coverage.to_string()));
             Coverage { tour: outcome.coverage, ..coverage }
         }
@@ -251,10 +253,8 @@ impl Test<'_> {
             let runs = plural(self.changed_runs, "repeated run", "repeated runs");
             gaps.push(UNREPEATABLE_CHOICES.gap(format!("the code made other choices in {runs}")));
         }
-        if !crate::kernel::system::sees_raw_calls() {
-            let reason = "this system cannot trap system calls, so those that bypass libc were not simulated";
-            gaps.push(NO_SYSTEM_CALL_TRAP.gap(reason));
-        }
+        gaps.extend(of_machine(true, crate::kernel::system::sees_raw_calls));
+        gaps.extend(self.search.hosts.discarded.get().map(|path| of_discarded_writes(path)));
 
         let tally = lock(&self.search.tally);
         let (skipped, recovered) = (tally.skipped_states as u64, tally.coverage.states as u64);

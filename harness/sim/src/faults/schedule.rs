@@ -3,7 +3,7 @@
 use proofmark_child::internal::lock;
 use proofmark_disk::Space;
 use proofmark_scenario::{Fault, FaultKind, Plan};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 pub(crate) struct Schedule {
@@ -16,6 +16,8 @@ pub(crate) struct Schedule {
     active: Vec<usize>,
     /// The time at which the last message, sync or restart that a fault has delayed is due.
     pub(crate) delayed_until_ms: u64,
+    /// The kinds of fault of disks and networks for which the program has done something that they could affect.
+    pub(crate) occasions: BTreeSet<FaultKind>,
     /// The names that the plan can use: the servers, and then the clients.
     pub(super) names: Vec<String>,
     /// The number of servers.
@@ -63,6 +65,7 @@ impl Schedule {
             injections: Vec::new(),
             active: Vec::new(),
             delayed_until_ms: 0,
+            occasions: BTreeSet::new(),
             names: Vec::new(),
             servers: 0,
         }
@@ -124,6 +127,21 @@ impl Schedule {
     /// Returns the fault of a kind that lasts for the whole run, if the plan has it.
     pub(crate) fn lasting_fault(&mut self, kind: FaultKind) -> Option<&mut Injection> {
         self.injections.iter_mut().find(|fault| fault.kind == kind)
+    }
+
+    /// Notes that these kinds could affect what a host does. Few faults start in the first quarter of a plan, so what a
+    /// program does only at its first start does not count.
+    pub(crate) fn note_occasion(&mut self, kinds: &[FaultKind], host: usize, now_ms: u64) {
+        if host < self.servers && (self.plan.duration_ms / 4..self.plan.duration_ms).contains(&now_ms) {
+            self.occasions.extend(kinds);
+        }
+    }
+
+    /// Notes that these kinds could affect a message. Each fault of the network has a server on one side.
+    pub(crate) fn note_link_occasion(&mut self, kinds: &[FaultKind], from: usize, to: usize, now_ms: u64) {
+        if from != to {
+            self.note_occasion(kinds, from.min(to), now_ms);
+        }
     }
 
     /// Returns whether no fault is active.

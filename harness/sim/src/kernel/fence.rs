@@ -19,6 +19,12 @@ impl TestFence {
     pub(crate) fn new(named: &[PathBuf]) -> Self {
         Self { fence: Fence::new(named), queued_before: queued_tasks() }
     }
+
+    /// Returns a sentence about the writes of outside threads that were discarded. This is no gap, since it depends on
+    /// real time whether they come before the end of the test.
+    pub(crate) fn discarded(&self) -> Option<String> {
+        self.fence.discarded()
+    }
 }
 
 impl Drop for TestFence {

@@ -43,6 +43,7 @@ use std::time::Duration;
 pub(crate) fn begin_sync() -> (Duration, u64) {
     world::with_host(|world, host| {
         world.aim_at_sync(host);
+        world.faults.note_occasion(&[FaultKind::SlowDisk], host, world.now_ms);
         let mut rng = world.rng(host);
         let usual_ms = &world.options.sync_ms;
         let mut latency_ms = usual_ms.start + rng.below(usual_ms.end - usual_ms.start);

@@ -109,6 +109,7 @@ impl Packet {
     }
 
     fn is_dropped(&self, world: &mut World) -> bool {
+        world.faults.note_link_occasion(&[FaultKind::Loss], self.sender.host, self.to, world.now_ms);
         world.rng(self.to).one_in(3) && world.faults.fires_on_link(FaultKind::Loss, self.sender.host, self.to)
     }
 }
@@ -118,6 +119,9 @@ fn link(one: usize, other: usize) -> Link {
 }
 
 fn latency_ms(world: &mut World, from: usize, to: usize) -> u64 {
+    let kinds = [FaultKind::Partition, FaultKind::OneWayPartition, FaultKind::Delay];
+    world.faults.note_link_occasion(&kinds, from, to, world.now_ms);
+
     let mut rng = world.rng(from);
     let mut latency_ms = 1 + rng.below(LONGEST_LATENCY_MS);
     if let Some(fault) = world.faults.link_fault(FaultKind::Delay, from, to) {

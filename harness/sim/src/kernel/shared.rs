@@ -4,6 +4,7 @@ use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
 use proofmark_child::internal::lock;
 use proofmark_scenario::Plan;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -11,6 +12,8 @@ pub(crate) struct Shared {
     pub(crate) heartbeat: Heartbeat,
     /// The first thing that a host has done and that cannot be simulated, with its remedy.
     pub(crate) escape: OnceLock<String>,
+    /// The first real file to which the writes of a host were discarded.
+    pub(crate) discarded: OnceLock<PathBuf>,
     pub(crate) death: OnceLock<Death>,
     /// Wakes the watcher after a death.
     pub(crate) on_death: OnceLock<Box<dyn Fn() + Send + Sync>>,
@@ -75,6 +78,7 @@ impl Shared {
             has_read_process_id,
             plan: Arc::new(plan.into()),
             events,
+            discarded: OnceLock::new(),
             death: OnceLock::new(),
             on_death: OnceLock::new(),
             host: NO_HOST.into(),

@@ -1,5 +1,6 @@
 //! The things that cannot be simulated.
 
+use crate::gaps::has_gap;
 use crate::{TIMEOUT, add_idle_client, forever};
 use proofmark_sim::{FaultKind, Report, Simulation, Verdict};
 use std::io::{self, Write};
@@ -38,11 +39,25 @@ fn a_real_file_may_be_a_log_but_may_not_be_read_back() {
     };
     let report = run(|_| fs::read("Cargo.toml").map(drop));
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
-    assert!(report.to_string().contains("note: a host has written to the real /"), "{report}");
+    assert!(report.to_string().contains("note: a host has appended to the real /"), "{report}");
 
     assert_escapes(&run(|log| fs::read(log.path()).map(drop)), "to which a host has written");
     assert_escapes(&run(|log| log.as_file().read_exact_at(&mut [0], 0)), "to which a host has written");
     assert_escapes(&run(|log| log.as_file().write_all_at(b".", 0)), "a calls `pwrite` for the real /");
+}
+
+#[test]
+fn overwriting_a_real_file_is_a_gap_unless_the_file_is_named() {
+    let real = NamedTempFile::new().unwrap();
+    let text = ".".repeat(1_000);
+    fs::write(&real, &text).unwrap();
+    let file = fs::File::options().write(true).open(&real).unwrap();
+    let overwriting = simulation(move || (&file).write_all(b"!"));
+
+    has_gap(overwriting.clone(), Verdict::Incomplete, "discarded-writes");
+    assert_eq!(fs::read_to_string(&real).unwrap(), text);
+    assert_eq!(overwriting.real_files([&real]).run().verdict(), Verdict::Ok);
+    assert!(fs::read_to_string(&real).unwrap().starts_with('!'));
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn each_host_changes_its_own_copy_of_the_real_files() {
 
 /// tempfile renames a file with rustix, which makes its system calls itself.
 #[test]
-fn raw_system_calls_reach_the_simulated_disk_or_the_report_warns() {
+fn raw_system_calls_reach_the_simulated_disk_or_the_report_has_a_gap() {
     let (log, report) = observe(&plan(0, &[]), async |_, log| {
         fs::create_dir("/simulated")?;
         let mut file = tempfile::NamedTempFile::new_in("/simulated")?;
@@ -83,8 +83,8 @@ fn raw_system_calls_reach_the_simulated_disk_or_the_report_warns() {
         }
         Ok(())
     });
-    let warns = report.to_string().contains("cannot redirect the calls of rustix");
-    assert_eq!(log.texts(), vec!["atomic"; if warns { 0 } else { 2 }], "{report}");
+    let has_gap = report.to_string().contains("no-system-call-trap");
+    assert_eq!(log.texts(), vec!["atomic"; if has_gap { 0 } else { 2 }], "{report}");
 }
 
 #[test]

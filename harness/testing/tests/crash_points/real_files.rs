@@ -2,7 +2,7 @@
 
 use crate::log::{Log, Register};
 use crate::report::fails;
-use crate::warnings::warns;
+use crate::warnings::{printed_by, warns};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::sim::{Reply, Simulation, Verdict, workload};
 use std::env;
@@ -19,7 +19,7 @@ use tokio::runtime::{Builder, Runtime};
 
 #[test]
 fn the_blocking_pool_of_an_earlier_runtime_overwrites_nothing() {
-    warns("which was refused", || {
+    only_reports(|| {
         let real = Real::new();
         let runtime = runtime();
         runtime.block_on(tokio::fs::metadata(".")).unwrap();
@@ -34,7 +34,7 @@ fn the_blocking_pool_of_an_earlier_runtime_overwrites_nothing() {
 
 #[test]
 fn a_shared_runtime_removes_nothing_and_still_serves_later_work() {
-    warns("which was refused", || {
+    only_reports(|| {
         let real = Real::new();
         let runtime = runtime();
         let shared = Arc::clone(&runtime);
@@ -108,7 +108,9 @@ fn a_polling_thread_removes_nothing() {
         let (jobs, poller) = poller();
         let test = doing(move || jobs.send(Box::new(|| assert!(fs::remove_file(file).is_err()))).unwrap());
         // The verdict depends on whether the attempt comes before the end of the test.
-        _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.assert_ok()));
+        if let Err(report) = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| test.assert_ok())) {
+            writeln!(io::stderr(), "{}", report.downcast::<String>().unwrap()).unwrap();
+        }
         assert_eq!(poller.join().unwrap(), 1);
         real.assert_unchanged();
     });
@@ -116,7 +118,7 @@ fn a_polling_thread_removes_nothing() {
 
 #[test]
 fn a_polling_thread_for_which_the_code_waits_creates_nothing() {
-    warns("which was refused", || {
+    only_reports(|| {
         let real = Real::new();
         let file = real.0.path().join("new");
         let (jobs, _) = poller();
@@ -137,13 +139,14 @@ fn a_polling_thread_for_which_the_code_waits_creates_nothing() {
 
 #[test]
 fn a_descriptor_from_outside_overwrites_its_file_only_if_that_is_named() {
-    warns("are discarded", || {
+    only_reports(|| {
         let real = Real::new();
         let using = |change: fn(File) -> io::Result<()>| {
             let file = File::options().write(true).open(real.file()).unwrap();
             doing(move || change(file).unwrap())
         };
-        using(|mut file| file.write_all(b"gra")).assert_ok();
+        fails(using(|mut file| file.write_all(b"gra")), &["is incomplete: the writes to the real ", "were discarded"]);
+        using(|mut file| file.write_all(b"gra")).accept(["discarded-writes"]).assert_ok();
         fails(using(|file| file.set_len(0)), &["is incomplete: the code calls `ftruncate` for the real"]);
         real.assert_unchanged();
 
@@ -200,7 +203,9 @@ fn a_polling_thread_rewrites_only_the_files_that_it_wrote_before_and_fails_no_te
         replied.recv().unwrap().unwrap();
 
         let job = move || files.iter().try_for_each(|file| fs::write(file, "under way")).unwrap();
-        doing(move || jobs.send(Box::new(job)).unwrap()).assert_ok();
+        let coverage = doing(move || jobs.send(Box::new(job)).unwrap()).assert_ok();
+        // The coverage has the sentence if the write comes before the end of the test.
+        writeln!(io::stderr(), "{coverage}").unwrap();
         poller.join().unwrap();
         assert_eq!(fs::read_to_string(progress.file()).unwrap(), "under way");
         real.assert_unchanged();
@@ -269,7 +274,7 @@ mod neighbours {
 
 #[test]
 fn a_simulated_server_changes_nothing_through_a_shared_runtime() {
-    warns("which was refused", || {
+    only_reports(|| {
         let real = Real::new();
         let file = real.file();
         let runtime = runtime();
@@ -307,6 +312,14 @@ impl Real {
     fn assert_unchanged(&self) {
         assert_eq!(fs::read_to_string(self.file()).unwrap(), "precious");
         assert_eq!(fs::read_dir(&self.0).unwrap().count(), 1);
+    }
+}
+
+/// Runs the current test in a process of its own, and requires that the fence prints nothing beside the report.
+#[track_caller]
+fn only_reports(test: fn()) {
+    if let Some(printed) = printed_by(test) {
+        assert!(!printed.contains("`real_files`"), "{printed}");
     }
 }
 

@@ -126,7 +126,7 @@ fn each_failure_in_the_same_actions_has_its_own_page_and_command() {
         assert_eq!(values(&repeated, "To accept it, add "), [*cause], "{repeated}");
 
         let fixed = in_child(&[("PROOFMARK_PIN", file)]).unwrap();
-        assert!(fixed.contains("passes, but it ran only PROOFMARK_PIN"), "{fixed}");
+        assert!(fixed.contains("note: the test ran only PROOFMARK_PIN"), "{fixed}");
     }
 }
 
@@ -158,7 +158,7 @@ fn a_failure_without_faults_has_marked_output_and_a_command_that_repeats_it() {
 
         let file = values(&report, "saved as: ")[0];
         assert_eq!(values(&in_child(&[(bug, "1"), ("PROOFMARK_PIN", file)]).unwrap_err(), "pinned in: "), [file]);
-        assert!(in_child(&[("PROOFMARK_PIN", file)]).unwrap().contains("it ran only PROOFMARK_PIN"));
+        assert!(in_child(&[("PROOFMARK_PIN", file)]).unwrap().contains("ran only PROOFMARK_PIN"));
     }
 }
 

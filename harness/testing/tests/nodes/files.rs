@@ -104,7 +104,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let file = file_in(&found).display().to_string();
     let repeated = run_inner("broken", ("PROOFMARK_PIN", &file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(output), "{repeated}");
-    assert!(run_inner("mended", ("PROOFMARK_PIN", &file)).contains("passes, but it ran only PROOFMARK_PIN"));
+    assert!(run_inner("mended", ("PROOFMARK_PIN", &file)).contains("note: the test ran only PROOFMARK_PIN"));
     let directory = tempfile::tempdir().unwrap();
     let changed = directory.path().join("pin.json");
     for (old, new, note) in [

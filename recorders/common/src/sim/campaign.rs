@@ -3,6 +3,7 @@
 use super::plans::{Timing, parse, plan_of};
 use crate::Finding;
 use crate::report::report;
+use proofmark_child::internal::variables;
 use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::search::{find_first, processors};
@@ -63,16 +64,20 @@ impl Campaign {
         }
     }
 
-    /// Fails a test unless the pinned plans and the seeds pass, or the runs that the environment asks for instead. The
-    /// trace of a failure is written to `file`.
+    /// Fails a test unless the pinned plans and the seeds pass, and the runs that the environment asks for. Those
+    /// replace the others only in a test that `--exact` names. The trace of a failure is written to `file`.
     ///
     /// # Panics
     /// With the report, or if a variable has a wrong value.
     #[track_caller]
     pub fn assert_ok(&self, timing: Timing, file: &Path, simulator: Simulator<'_>) {
-        let requested = Requested::from_env(self.seeds, !self.pinned.is_empty());
-        if let Err(message) = requested.and_then(|requested| self.run(requested, timing, file, simulator)) {
+        let parts = Requested::from_env(self.seeds, !self.pinned.is_empty(), variables::is_selected_alone());
+        let parts = parts.unwrap_or_else(|message| panic!("{message}"));
+        if let Err(message) = parts.iter().try_for_each(|part| self.run(part.clone(), timing, file, simulator)) {
             panic!("{message}");
+        }
+        if let Some(clause) = Requested::describe_shortening(&parts, self.seeds) {
+            variables::note(&clause);
         }
     }
 

@@ -58,7 +58,7 @@ impl Simulation {
     /// The plan of the lowest seed that fails is shrunk, and saved in `.proofmark/sim`. The report, `file` and the page
     /// next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid), followed by the faults and the
     /// commands that repeat the run. `PROOFMARK_PLAN`, `PROOFMARK_SEED` and `PROOFMARK_SEEDS` select one plan, one seed
-    /// or another number of seeds.
+    /// or another number of seeds. They replace the usual runs only in a test that `--exact` names.
     ///
     /// # Panics
     /// If a run has a finding, and as [`run_store_0_10`](Self::run_store_0_10) does.

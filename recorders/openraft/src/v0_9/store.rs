@@ -80,9 +80,11 @@ impl Simulation {
     /// next to it are those of [`Trace::assert_valid`](crate::Trace::assert_valid), followed by the faults and the
     /// commands that repeat the run. These environment variables change what is run:
     ///
-    /// - `PROOFMARK_PLAN`: only the plan in this file, without shrinking.
-    /// - `PROOFMARK_SEED`: only this seed.
+    /// - `PROOFMARK_PLAN`: the plan in this file, without shrinking.
+    /// - `PROOFMARK_SEED`: this seed.
     /// - `PROOFMARK_SEEDS`: this number of seeds.
+    ///
+    /// They replace the usual runs only in a test that `--exact` names. In any other, they can only add runs.
     ///
     /// # Panics
     /// If a run has a finding, and as [`run_store`](Self::run_store) does.

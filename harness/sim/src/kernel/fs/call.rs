@@ -215,6 +215,13 @@ impl Device<'_> {
         if call.kind == CallKind::SyncAll {
             return None;
         }
+        if call.kind.fails_at_random() {
+            self.faults.note_occasion(&[FaultKind::FailingDisk], self.host, self.now_ms);
+        }
+        if matches!(call.kind, CallKind::Sync(_)) {
+            self.faults.note_occasion(&[FaultKind::DiscardingSync], self.host, self.now_ms);
+        }
+
         // Saved plans depend on this draw, even while no disk fails.
         let is_unlucky = call.kind.fails_at_random() && self.rng().one_in(2);
 
@@ -237,6 +244,9 @@ impl Device<'_> {
 
     fn full_disk(&mut self, call: &Call) -> Option<CallFault> {
         let freed_bytes = self.state.disk.take_freed_bytes();
+        if self.grows_file(call) {
+            self.faults.note_occasion(&[FaultKind::FullDisk], self.host, self.now_ms);
+        }
         let index = self.faults.server_fault(FaultKind::FullDisk, self.host)?.index;
         let holes = match &call.kind {
             CallKind::Write(range) | CallKind::Allocate { range, .. } => {
@@ -266,6 +276,13 @@ impl Device<'_> {
         // A program may take a short write for an error, as LMDB does.
         self.state.has_disk_error = true;
         Some(fault)
+    }
+
+    /// Returns whether a call reaches beyond the end of its file, and so is certain to need space.
+    fn grows_file(&self, call: &Call) -> bool {
+        let (CallKind::Write(range) | CallKind::Allocate { range, .. }) = &call.kind else { return false };
+        let contents = call.number.and_then(|number| self.state.disk.contents(number).ok());
+        contents.is_some_and(|contents| range.end > contents.len())
     }
 }
 

@@ -23,6 +23,9 @@ impl Device<'_> {
         let losses = disk.losses(&states, &state);
         disk.crash(&states, &state);
 
+        if !losses.is_empty() {
+            self.faults.note_occasion(&[FaultKind::TornWrite], self.host, self.now_ms);
+        }
         if let Some(index) = torn
             && !self.faults.injections[index].has_fired
             && states.outcome(&state) != states.outcome(&states.all_lost())

@@ -111,6 +111,8 @@ impl Stack<'_> {
         if length == 0 {
             return if bytes.is_empty() { Ok(0) } else { Err(ErrorKind::WouldBlock.into()) };
         }
+        let kinds: &[_] = if length > 1 { &[FaultKind::Reset, FaultKind::ShortWrite] } else { &[FaultKind::Reset] };
+        self.faults.note_link_occasion(kinds, id.host, peer.host, self.now_ms);
         if length > 1 && self.faults.fires_on_link(FaultKind::ShortWrite, id.host, peer.host) {
             let mut rng = self.hosts[id.host].randomness.stream(self.faults.plan.seed, id.host, self.now_ms);
             length = 1 + rng.below(length as u64 - 1) as usize;

@@ -33,7 +33,7 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
                 if Fence::appends(descriptor) {
                     return None;
                 }
-                Fence::note_discarded(&target);
+                world::try_with(|world| _ = world.shared.discarded.set(target));
                 return Some(ErrorKind::PermissionDenied.into());
             }
             let remedy = if target.is_absolute() { REAL_FILE } else { REAL_OTHER };
