@@ -1,6 +1,6 @@
 //! Decides whether a history without anomalies could have shown one. If not, it is *vacuous*.
 
-use crate::{CheckResult, Outcome, RecordedHistory, Validity};
+use crate::{CheckResult, Gap, Outcome, RecordedHistory, Validity};
 
 /// The observations in a history of reads and updates.
 #[derive(Clone, Copy, Default)]
@@ -39,13 +39,13 @@ impl Observations {
         };
         let mut result = mark_if_vacuous(result, history, missing);
         if result.validity() == Validity::Valid && !self.has_read_update {
-            result.notes.push(format!("No read saw any {update}, so the history shows little."));
+            result.add_gap(Gap::UnseenUpdates, format!("No read saw any {update}, so the history shows little."));
         }
         result
     }
 }
 
-/// Makes a valid result vacuous if an observation is missing, and adds a note if few operations succeeded. `missing` is
+/// Makes a valid result vacuous if an observation is missing, and adds a gap if few operations succeeded. `missing` is
 /// a clause such as `No read succeeded`.
 pub(crate) fn mark_if_vacuous(
     mut result: CheckResult,
@@ -69,12 +69,13 @@ pub(crate) fn mark_if_vacuous(
         };
     }
     if succeeded * FEW < all {
-        result.notes.push(format!("Only {succeeded} of {all} operations succeeded, so the history shows little."));
+        let note = format!("Only {succeeded} of {all} operations succeeded, so the history shows little.");
+        result.add_gap(Gap::FewSuccesses, note);
     }
     result
 }
 
-/// A history gets a note if fewer than one in this many operations succeeded.
+/// A history has a gap if fewer than one in this many operations succeeded.
 const FEW: usize = 10;
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ mod edn;
 mod json;
 mod log;
 mod order;
+mod prefix_time;
 mod scratch;
 mod source;
 #[cfg(test)]
@@ -15,7 +16,7 @@ mod timed;
 pub use order::Order;
 
 use crate::recorded::Flag;
-use crate::{HistoryBuilder, HistoryError, Limits, Outcome, Place, RecordedHistory, Value};
+use crate::{Gap, HistoryBuilder, HistoryError, Limits, Outcome, Place, RecordedHistory, Value};
 use edn::Cursor;
 use foldhash::fast::FixedState;
 use order::{Inversions, Stamp};
@@ -275,7 +276,7 @@ impl<'a> Events<'a> {
             (Some(timed), _) => Ok(timed.finish(self.builder)),
             (None, _) => {
                 if let Some(note) = self.inversions.note() {
-                    self.builder.note(note);
+                    self.builder.add_gap(Gap::UncheckedOrder, note);
                 }
                 match self.inversions.contradiction() {
                     Some(problem) => Err(HistoryError::new(problem)),

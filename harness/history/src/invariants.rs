@@ -14,7 +14,7 @@ use crate::durability::{self, FinalReads, Objects, Reads};
 use crate::limits::Poller;
 use crate::recorded::Flag;
 use crate::result::{Halt, Problem};
-use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Value};
+use crate::{Anomaly, CheckResult, Gap, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
 use foldhash::fast::FixedState;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -130,6 +130,28 @@ pub fn check(
     options: &Options,
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
+    let result = check_by_positions(history, invariant, options, limits)?;
+    let needs_order = !matches!(invariant, Invariant::Bank | Invariant::UniqueIds);
+    if !needs_order || result.validity() != Validity::Valid {
+        return Ok(result);
+    }
+    // A client that misses its own update shows that in a round which keeps its order.
+    for round in 1..history.rounds() {
+        let other = history.in_round(round);
+        let found = check_by_positions(&other, invariant, options, limits)?;
+        if found.validity() != Validity::Valid && !found.is_vacuous() {
+            return Ok(other.restore(found));
+        }
+    }
+    Ok(result)
+}
+
+fn check_by_positions(
+    history: &RecordedHistory,
+    invariant: Invariant,
+    options: &Options,
+    limits: &Limits,
+) -> Result<CheckResult, HistoryError> {
     let result = CheckResult::valid();
     let mut checker =
         Checker { history, options, limits, poller: limits.poller(), result, extents: Vec::new(), reads: None };
@@ -180,7 +202,7 @@ fn check_final_reads_of_nodes(mut result: CheckResult, history: &RecordedHistory
     let last_of_process: BTreeMap<_, _> = finals.map(|(index, read)| (read.process(), index)).collect();
     if last_of_process.is_empty() {
         let note = "No read is marked as final, so only the last read must have every message, and not each node.";
-        result.notes.push(note.to_owned());
+        result.add_gap(Gap::NoFinalReads, note);
     }
     if let Some(index) = last_of_process.into_values().find(|&at| history.operations()[at].outcome() != Outcome::Ok) {
         let at = history.label(index);
@@ -267,7 +289,7 @@ impl Checker<'_> {
 
     fn check_bank(&mut self, reads: &[Indexed<'_>]) -> Result<(), Halt> {
         if reads.len() == 1 && self.options.total.is_none() {
-            self.note("A single read has no total to be compared with. Give the expected total to check it.");
+            self.result.add_gap(Gap::UncheckedTotal, "A single read has no total to be compared with.");
         }
         let accounts_of =
             |at: usize| reads[at].operation.output().entries().unwrap_or_default().iter().map(|(name, _)| name);

@@ -17,6 +17,7 @@ pub mod page;
 mod recorded;
 mod result;
 mod step;
+mod ties;
 // Shared with the crates that write pages, and no part of the public API.
 #[doc(hidden)]
 pub mod timeline;
@@ -31,5 +32,5 @@ pub use proofmark_linearizability::{
     linearize, minimise,
 };
 pub use recorded::{Fault, HistoryBuilder, Operation, Outcome, Place, RecordedHistory};
-pub use result::{Anomaly, CheckResult, Edge, HistoryError, Sentence, Validity};
+pub use result::{Anomaly, CheckResult, Edge, Gap, HistoryError, Sentence, Validity};
 pub use value::Value;

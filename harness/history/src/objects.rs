@@ -4,8 +4,10 @@ mod custom;
 mod decide;
 mod explain;
 mod hints;
+mod lookahead;
 mod multi_register;
 mod prefix;
+mod process_order;
 mod spec;
 mod strings;
 mod sweep;
@@ -20,10 +22,11 @@ pub use custom::{Specification, check_with};
 
 use crate::evidence::{self, Observations};
 use crate::result::Problem;
-use crate::{Anomaly, CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
+use crate::{Anomaly, CheckResult, Gap, HistoryError, Limits, Operation, Outcome, RecordedHistory, Validity, Value};
 use decide::Key;
 use hints::Hints;
 use prefix::{Effort, Prefix, first_violation};
+use process_order::{Guide, Register};
 use spec::{Action, Rules, Spec};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use unique::Finding;
@@ -74,7 +77,7 @@ pub struct Options {
     /// The value of a register before its first write. The default is `nil`.
     pub initial: Value,
     /// Whether a read of `nil` may have seen any value, as in Knossos. As there, a history in which every operation
-    /// failed is then valid, and not vacuous.
+    /// failed is then not vacuous, and only has a [gap](CheckResult::take_gaps).
     pub nil_reads_anything: bool,
     /// Whether a failed `cas` shows that the value differed, as in Porcupine's tests. Otherwise it did not happen.
     pub failed_cas_compares: bool,
@@ -96,7 +99,13 @@ pub fn check(
 ) -> Result<CheckResult, HistoryError> {
     let checker = Checker::new(history, model, options);
     validate(history, &|operation| checker.rules.action(operation).map(drop))?;
-    let mut result = check_each_key(history, limits, &|indices| checker.check_key(indices, limits));
+    let result = check_each_key(history, limits, &|indices| checker.check_key(indices, limits));
+    let action = |index| checker.action(&Prefix::whole(history), index);
+    let guide = |history: &Prefix, steps: &[Step<Action>]| Guide {
+        register: Register::of(history, &checker.spec.initial, steps),
+        lookahead: lookahead::of(history, model, steps),
+    };
+    let mut result = process_order::check(result, history, &checker.spec, &action, &guide, limits);
     if !result.anomalies.is_empty() {
         result.notes.extend(hints::keys_in_values(history, model));
     }
@@ -160,7 +169,7 @@ impl<'a> Checker<'a> {
 
 /// Makes a valid result vacuous if the history could not have shown a violation.
 fn require_observations(
-    result: CheckResult,
+    mut result: CheckResult,
     history: &RecordedHistory,
     model: Model,
     rules: &Rules<'_>,
@@ -168,8 +177,8 @@ fn require_observations(
     let operations = history.operations();
     let options = rules.options;
     if options.nil_reads_anything && operations.iter().all(|it| it.outcome() == Outcome::Fail) {
-        let note = "No operation succeeded, so nothing was checked. Knossos does not count that as an error.";
-        return CheckResult { notes: vec![note.to_owned()], ..result };
+        result.add_gap(Gap::FewSuccesses, "No operation succeeded, so nothing was checked.");
+        return result;
     }
     if result.validity() != Validity::Valid {
         return result;

@@ -1,6 +1,7 @@
 //! Histories as Jepsen records them: operations of processes, each with a function, values and an outcome.
 
-use crate::{HistoryError, Value};
+use crate::ties::Ties;
+use crate::{Gap, HistoryError, Value};
 use foldhash::fast::FixedState;
 use std::collections::{HashMap, HashSet};
 use std::fmt;
@@ -16,6 +17,8 @@ pub struct RecordedHistory {
     faults: Vec<Fault>,
     processes: Vec<Value>,
     notes: Vec<String>,
+    gaps: Vec<(Gap, String)>,
+    pub(crate) ties: Ties,
     positions: u32,
     clock: Clock,
 }
@@ -137,6 +140,12 @@ impl RecordedHistory {
         &self.notes
     }
 
+    /// Removes the gaps of the recording from the [notes](Self::notes), and returns each with its sentence.
+    pub fn take_gaps(&mut self) -> Vec<(Gap, String)> {
+        self.notes.retain(|note| self.gaps.iter().all(|(_, sentence)| sentence != note));
+        std::mem::take(&mut self.gaps)
+    }
+
     /// Returns the name of an operation in sentences: `line 12`, where it completed or else was invoked, or
     /// `operation 5` if the line is unknown or shared with other operations.
     ///
@@ -147,7 +156,7 @@ impl RecordedHistory {
         let mut neighbours = [index.wrapping_sub(1), index + 1].into_iter().filter_map(|at| self.operations.get(at));
         match line.filter(|_| neighbours.all(|other| other.line() != line)) {
             Some(line) => format!("line {line}"),
-            None => format!("operation {}", index + 1),
+            None => format!("operation {}", self.origin(index) + 1),
         }
     }
 
@@ -222,14 +231,23 @@ impl RecordedHistory {
         self.notes.push(sentence);
     }
 
+    pub(crate) fn add_gap(&mut self, gap: Gap, note: String) {
+        self.notes.push(note.clone());
+        self.gaps.push((gap, note));
+    }
+
+    pub(crate) fn with_ties(self, ties: Ties) -> Self {
+        Self { ties, ..self }
+    }
+
     pub(crate) fn clock(&self) -> Clock {
         self.clock
     }
 
-    /// Moves all events in place. `moved` takes the position of an event, and returns its new position and its time.
-    pub(crate) fn reordered(mut self, clock: Clock, moved: &dyn Fn(u32) -> (u32, Option<i64>)) -> Self {
+    /// Moves all events in place. `moved` takes the position and the time of an event, and returns its new ones.
+    pub(crate) fn reordered(mut self, clock: Clock, moved: &dyn Fn(u32, Option<i64>) -> (u32, Option<i64>)) -> Self {
         let relocate = |position: u32, place: &mut Place| {
-            let (position, time) = moved(position);
+            let (position, time) = moved(position, place.time());
             *place = Place::new(place.line(), time);
             position
         };
@@ -454,6 +472,10 @@ impl HistoryBuilder {
     /// Adds a sentence about an irregularity of the recording.
     pub fn note(&mut self, sentence: impl Into<String>) {
         self.history.note(sentence.into());
+    }
+
+    pub(crate) fn add_gap(&mut self, gap: Gap, note: String) {
+        self.history.add_gap(gap, note);
     }
 
     /// Returns the operations so far.

@@ -15,6 +15,7 @@ pub struct CheckResult {
     pub undecided: Option<String>,
     /// Sentences that qualify the verdict, such as what the method cannot prove.
     pub notes: Vec<String>,
+    pub(crate) gaps: Vec<(Gap, String)>,
     /// The numbers by which the sentences name transactions, if they do not use [`RecordedHistory::label`].
     pub(crate) numbering: Option<Numbering>,
     pub(crate) is_vacuous: bool,
@@ -35,6 +36,32 @@ pub enum Validity {
     Violated,
     /// The check found no anomaly, but is incomplete or [vacuous](CheckResult::is_vacuous).
     Undecided,
+}
+
+/// A part of its model's promise that a valid history has not checked. `proofmark history` fails on each gap that is
+/// not accepted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Gap {
+    /// No read of a counter was invoked.
+    UnreadCounter,
+    /// No transfer of a bank was invoked.
+    NoTransfers,
+    /// A bank has only one read, and no total was given.
+    UncheckedTotal,
+    /// Each read returned the initial state.
+    UnseenUpdates,
+    /// Under a tenth of the operations succeeded.
+    FewSuccesses,
+    /// No read of a broadcast is marked as final.
+    NoFinalReads,
+    /// A part of the order of the operations is unknown or was not checked.
+    UncheckedOrder,
+    /// A process has several operations in progress.
+    OverlappingOperations,
+    /// The last value of a text log may be cut off.
+    CutOffLine,
+    /// A skipped line of a text log may be an event.
+    SkippedLines,
 }
 
 /// A violation, reduced to the operations that show it. Operations are indices in [`RecordedHistory::operations`].
@@ -125,6 +152,21 @@ impl CheckResult {
     /// Returns whether the result is undecided only because the history could not have shown an anomaly.
     pub fn is_vacuous(&self) -> bool {
         self.is_vacuous && self.validity() == Validity::Undecided
+    }
+
+    /// Removes the gaps of the check from the [notes](Self::notes), and returns each with its sentence. Those of the
+    /// recording come from [`RecordedHistory::take_gaps`].
+    pub fn take_gaps(&mut self) -> Vec<(Gap, String)> {
+        self.notes.retain(|note| self.gaps.iter().all(|(_, sentence)| sentence != note));
+        std::mem::take(&mut self.gaps)
+    }
+
+    pub(crate) fn add_gap(&mut self, gap: Gap, note: impl Into<String>) {
+        let note = note.into();
+        if !self.notes.contains(&note) {
+            self.notes.push(note.clone());
+            self.gaps.push((gap, note));
+        }
     }
 
     /// Returns the strongest levels that a history of transactions was shown to satisfy. There are none unless

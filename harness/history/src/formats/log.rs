@@ -1,16 +1,18 @@
 //! Reads Jepsen's text logs, whose events have the form `PREFIX PROCESS :TYPE :F VALUE`. The prefix is optional.
 
 use super::edn::Cursor;
+use super::prefix_time::PrefixTimes;
 use super::scratch::Scratch;
 use super::source::Source;
 use super::{BEGINNING, End, Events, NOT_TEXT, NUL, Record, is_nemesis};
-use crate::Value;
+use crate::{Gap, Value};
 
 impl Events<'_> {
     pub(super) fn read_log(&mut self, source: &mut Source<'_>) -> Result<(), End> {
         let mut line = String::new();
         let mut skipped = Skipped::default();
         let mut has_event = false;
+        let mut times = PrefixTimes::default();
         while let Some(number) = next_nonblank_line(source, &mut line)? {
             self.line = number;
             self.limits.advance(1).map_err(End::Stopped)?;
@@ -22,12 +24,14 @@ impl Events<'_> {
                 continue;
             };
             source.refuse_other_encoding(number)?;
-            let record = match parse_record(event, &mut source.scratch) {
+            let mut record = match parse_record(event, &mut source.scratch) {
                 Ok(record) => record,
                 Err(problem) => return Err(End::of(problem, next_nonblank_line(source, &mut line)?.is_none())),
             };
+            record.time = times.read(&line[..line.len() - event.len()]).into();
             if record.is("ok") && !line.ends_with(['\n', '\t', ' ', ']', ')', '}', '"']) {
-                self.builder.note(format!("Line {number} has no line ending, so its value may be cut off."));
+                let note = format!("Line {number} has no line ending, so its value may be cut off.");
+                self.builder.add_gap(Gap::CutOffLine, note);
             }
             self.push(record)?;
             has_event = true;
@@ -39,6 +43,15 @@ impl Events<'_> {
                 return Err(if skipped.has_nul { NOT_TEXT.to_owned() } else { unknown() }.into());
             }
             self.builder.note(format!("Skipped lines without an event: {}, from line {first} on.", skipped.count));
+            // Every real log has other messages, so they matter only if an event may be among them.
+            let unanswered = self.open.values().map(|open| &self.builder.operations()[open.index]);
+            let unanswered = unanswered.filter_map(|it| it.invocation().line()).filter(|&line| line < skipped.last);
+            if let Some(line) = skipped.like_event {
+                self.builder.add_gap(Gap::SkippedLines, format!("Line {line} was skipped, but looks like an event."));
+            } else if let Some(line) = unanswered.min() {
+                let note = format!("The invocation at line {line} has no completion, which may be a skipped line.");
+                self.builder.add_gap(Gap::SkippedLines, note);
+            }
         }
         if self.builder.operations().is_empty() {
             return Err(End::Empty("The log has no operations.".to_owned()));
@@ -53,6 +66,10 @@ struct Skipped {
     count: u64,
     /// The number of the first, and its beginning.
     first: Option<(usize, String)>,
+    /// The number of the last.
+    last: usize,
+    /// The number of the first that names an invocation in another way than Jepsen's analysis does.
+    like_event: Option<usize>,
     /// Whether one has the level of a logger, which shows that the text is a log.
     has_message: bool,
     has_nul: bool,
@@ -61,6 +78,10 @@ struct Skipped {
 impl Skipped {
     fn push(&mut self, number: usize, line: &str) {
         self.count += 1;
+        self.last = number;
+        if self.like_event.is_none() && line.contains(":invoke") && !line.contains(":type :invoke") {
+            self.like_event = Some(number);
+        }
         self.first.get_or_insert_with(|| (number, Value::from(line.trim()).brief()));
         if !self.has_message {
             self.has_message = line.split([' ', '\t', '[', ']']).take(PREFIX_WORDS).any(|word| LEVELS.contains(&word));

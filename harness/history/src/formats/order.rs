@@ -84,7 +84,7 @@ impl Inversions {
         }
     }
 
-    /// Returns a warning if some times could not be compared.
+    /// Returns a sentence if some times could not be compared.
     pub(super) fn note(&self) -> Option<String> {
         let (line, problem) = self.unreadable.as_ref()?;
         Some(format!("The lines were taken to be in the order of real time, unchecked. At line {line}, {problem}."))

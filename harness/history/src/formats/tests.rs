@@ -189,7 +189,7 @@ fn an_operation_shows_the_value_that_is_checked() {
 fn times_that_order_too_little_get_a_note() {
     let notes =
         |rows: &str| RecordedHistory::parse(&format!("process,value,call,return\n{rows}")).unwrap().notes().concat();
-    assert!(notes("0,1,1,2\n0,1,2,9\n0,1,3,4\n0,1,5,6").contains("process: 3, from line 3 on"));
+    assert!(notes("0,1,1,2\n0,1,2,9\n0,1,3,4\n0,1,5,6").contains("process: 2, from line 4 on"));
     assert!(notes("0,1,1,\n1,1,1,").contains("the field `return`"));
     assert_eq!(notes("0,1,1,2\n1,1,2,\n0,1,3,4\n1,1,3,4"), "");
 }

@@ -2,6 +2,7 @@
 
 use super::time::{Time, Times};
 use super::{Record, is_nemesis, name};
+use crate::ties::Stamp;
 use crate::{HistoryBuilder, Outcome, Place, RecordedHistory, Value};
 
 /// The times of the events that a builder has received in the order of the rows.
@@ -9,6 +10,8 @@ use crate::{HistoryBuilder, Outcome, Place, RecordedHistory, Value};
 pub(super) struct Timed {
     times: Times,
     events: Vec<Event>,
+    /// Whether the file lists events, in which case those of each process are in order.
+    has_events: bool,
 }
 
 /// The order of the fields is the order of events: at equal times, calls come first.
@@ -77,6 +80,7 @@ impl Timed {
         if invoked.is_some_and(|position| time < self.events[position].time) {
             return Err("the operation completes before the `time` of its invocation".to_owned());
         }
+        self.has_events = true;
         self.add_event(time, invoked.is_some());
         Ok(())
     }
@@ -85,7 +89,7 @@ impl Timed {
         self.events.push(Event { time, is_return, position: self.events.len() as u32 });
     }
 
-    /// Puts the events into the order of their times. At equal times calls come first, so the operations overlap.
+    /// Puts the events into the order of their times. At equal times, the operations of different processes overlap.
     pub(super) fn finish(mut self, builder: HistoryBuilder) -> RecordedHistory {
         self.events.sort_unstable();
         let mut positions = vec![0; self.events.len()];
@@ -93,38 +97,23 @@ impl Timed {
             positions[event.position as usize] = new;
         }
         let clock = self.times.clock();
-        let mut history = builder.finish().reordered(clock, &|old| {
+        let mut history = builder.finish().reordered(clock, &|old, _| {
             let new = positions[old as usize];
             (new, self.events[new as usize].time.ticks(clock))
         });
         if let Some(note) = self.times.note() {
             history.note(note.to_owned());
         }
-        if let Some(note) = weak_order_note(&history) {
-            history.note(note);
+        let operations = history.operations();
+        if !operations.is_empty() && operations.iter().all(|operation| operation.completed().is_none()) {
+            history.note("No operation has the field `return`.".to_owned());
         }
-        history
-    }
-}
 
-/// Returns a sentence if the times leave operations concurrent that were probably sequential.
-fn weak_order_note(history: &RecordedHistory) -> Option<String> {
-    let operations = history.operations();
-    if !operations.is_empty() && operations.iter().all(|operation| operation.completed().is_none()) {
-        return Some("No operation has the field `return`.".to_owned());
+        let instants = self.events.chunk_by(|one, other| one.time == other.time).zip(0..);
+        let stamps =
+            instants.flat_map(|(events, instant)| events.iter().map(move |it| Stamp { instant, row: it.position }));
+        let stamps: Vec<_> = stamps.collect();
+        drop((self.events, positions));
+        history.with_process_order(&stamps, self.has_events)
     }
-    let mut busy_until = vec![0; history.processes().len()];
-    let mut overlapping = (0..operations.len()).filter(|&index| {
-        let operation = &operations[index];
-        let end = &mut busy_until[operations[index].process()];
-        let overlaps = operation.invoked() < *end;
-        *end = operation.completed().filter(|_| operation.outcome() != Outcome::Info).unwrap_or(0).max(*end);
-        overlaps
-    });
-    let first = history.label(overlapping.next()?);
-    Some(format!(
-        "Operations that overlap or touch an earlier one of their process: {}, from {first} on. They count as \
-         concurrent, which can hide a violation; record finer times.",
-        1 + overlapping.count()
-    ))
 }

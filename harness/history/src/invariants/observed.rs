@@ -2,7 +2,7 @@
 
 use super::{Invariant, Options, is_final, kafka, total_queue};
 use crate::evidence::{self, Observations};
-use crate::{CheckResult, Operation, Outcome, RecordedHistory, Validity, durability};
+use crate::{CheckResult, Gap, Operation, Outcome, RecordedHistory, Validity, durability};
 
 /// Makes a valid result vacuous if the history lacks an observation. `unread` names a key that no read has seen.
 pub(super) fn mark_if_vacuous(
@@ -21,14 +21,14 @@ pub(super) fn mark_if_vacuous(
         history.operations().iter().filter(move |it| is_named(it.function()))
     };
     let succeeded = |function| invoked(function).filter(|it| it.outcome() == Outcome::Ok);
-    // Jepsen accepts tests of a counter that never read, and of a bank that never transfer.
+    // Jepsen accepts tests of a counter that never read, and of a bank that never transfer. So these are only gaps.
     let omitted = match invariant {
-        Invariant::Counter if succeeded(update).next().is_some() => Some(read),
-        Invariant::Bank if unread.is_none() && succeeded(read).next().is_some() => Some(update),
+        Invariant::Counter if succeeded(update).next().is_some() => Some((read, Gap::UnreadCounter)),
+        Invariant::Bank if unread.is_none() && succeeded(read).next().is_some() => Some((update, Gap::NoTransfers)),
         _ => None,
     };
-    if let Some(function) = omitted.filter(|&function| invoked(function).next().is_none()) {
-        result.notes.push(format!("The history has no `{function}`, so it shows little. Jepsen accepts that too."));
+    if let Some((function, gap)) = omitted.filter(|&(function, _)| invoked(function).next().is_none()) {
+        result.add_gap(gap, format!("The history has no `{function}`, so it shows little."));
         return result;
     }
     let missing = match invariant {

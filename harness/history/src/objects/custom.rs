@@ -2,7 +2,8 @@
 
 use super::decide::Key;
 use super::prefix::{Effort, Prefix, first_violation};
-use super::{check_each_key, validate, with_steps};
+use super::process_order::Guide;
+use super::{Step, check_each_key, process_order, validate, with_steps};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential, evidence};
 use std::hash::Hash;
 
@@ -97,6 +98,8 @@ pub fn check_with<S: Specification>(
         with_steps(indices, action, |steps| Key::new(prefix, steps, effort).check(&Subsets(specification)))
     };
     let result = check_each_key(history, limits, &|indices| first_violation(history, indices, limits, &decide));
+    let guide = |_: &Prefix, _: &[Step<S::Action>]| Guide { register: None, lookahead: None };
+    let result = process_order::check(result, history, &Subsets(specification), &action, &guide, limits);
     Ok(evidence::mark_if_vacuous(result, history, None))
 }
 

@@ -151,6 +151,16 @@ pub(super) fn unreduced(history: &Prefix, shown: &[usize], culprit: usize) -> Re
     listed(history, shown, culprit).sentence(text, &[culprit])
 }
 
+/// Points to the operations at which every order ends that keeps the order within each process.
+pub(super) fn against_process_order(history: &Prefix, shown: &[usize], culprit: usize) -> Refutation {
+    let text = format!(
+        "Every valid order would put an operation before an earlier one of its process, which returned at the time of \
+         its call. The search got no further than {}, and the cause may be among the operations that are not shown.",
+        history.label(culprit)
+    );
+    listed(history, shown, culprit).sentence(text, &[culprit])
+}
+
 /// Explains that a get shows `first` before `second`, which may be the get itself, against the order of real time.
 pub(super) fn reversed(history: &Prefix, get: usize, first: usize, second: usize) -> Refutation {
     let [at, early, late] = [get, first, second].map(|index| history.label(index));

@@ -54,16 +54,24 @@ impl Dependencies {
         }
         let mut committed: Vec<_> = (0..table.transactions.len() as Id).collect();
         committed.retain(|&id| versions.committed[id as usize]);
-        let process = |&id: &Id| table.transactions[id as usize].process;
-        match level.timing() {
-            Timing::None => {}
-            Timing::Process => {
-                committed.sort_by_key(process);
-                for members in committed.chunk_by(|one, other| process(one) == process(other)) {
-                    graph.add_time_order(table, members, [Kind::Process, Kind::ToNext]);
-                }
+        let times = |id: Id| {
+            let transaction = &table.transactions[id as usize];
+            [transaction.invoked, transaction.committed_by()]
+        };
+        if level.timing() == Timing::RealTime {
+            graph.add_time_order(&committed, &times, [Kind::RealTime, Kind::ToLater]);
+        }
+        if level.timing() == Timing::Process || (level.timing() == Timing::RealTime && !table.turns.is_empty()) {
+            let turns = |id: Id| match (table.turns.get(id as usize).copied().flatten(), times(id)) {
+                (Some(turn), [_, u64::MAX]) => [turn.into(), u64::MAX],
+                (Some(turn), _) => [turn.into(); 2],
+                (None, times) => times,
+            };
+            let process = |&id: &Id| table.transactions[id as usize].process;
+            committed.sort_by_key(process);
+            for members in committed.chunk_by(|one, other| process(one) == process(other)) {
+                graph.add_time_order(members, &turns, [Kind::Process, Kind::ToNext]);
             }
-            Timing::RealTime => graph.add_time_order(table, &committed, [Kind::RealTime, Kind::ToLater]),
         }
         graph
     }
@@ -125,10 +133,11 @@ impl Dependencies {
     }
 
     /// Orders each of these transactions after those that completed before it was invoked. It adds a chain of auxiliary
-    /// nodes, one for each run of completions that no invocation interrupts.
-    fn add_time_order(&mut self, table: &Table, members: &[Id], [kind, continuation]: [Kind; 2]) {
-        let mut invoked: Vec<_> = members.iter().map(|&id| (table.transactions[id as usize].invoked, id)).collect();
-        let mut completed: Vec<_> = members.iter().map(|&id| (self.completions[id as usize], id)).collect();
+    /// nodes, one for each run of completions that no invocation interrupts. `times` returns those of an invocation and
+    /// its completion.
+    fn add_time_order(&mut self, members: &[Id], times: &dyn Fn(Id) -> [u64; 2], [kind, continuation]: [Kind; 2]) {
+        let mut invoked: Vec<_> = members.iter().map(|&id| (times(id)[0], id)).collect();
+        let mut completed: Vec<_> = members.iter().map(|&id| (times(id)[1], id)).collect();
         invoked.sort_unstable();
         completed.sort_unstable();
         let mut completed = completed.as_slice();

@@ -55,6 +55,9 @@ pub(super) fn transactions(
 ) -> Result<Table, Halt> {
     let mut transactions = Table::default();
     transactions.initial = initial.clone();
+    if history.rounds() > 1 {
+        transactions.turns = (0..history.operations().len()).map(|index| history.turn(index)).collect();
+    }
     for (index, operation) in history.operations().iter().enumerate() {
         let status = match operation.outcome() {
             Outcome::Ok => Status::Committed,

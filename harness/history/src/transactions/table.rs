@@ -47,6 +47,8 @@ impl Steps<'_> {
 #[derive(Default)]
 pub(super) struct Table {
     pub(super) transactions: Vec<Transaction>,
+    /// The turn of each transaction within its process. It is empty if their times have the order of each process.
+    pub(super) turns: Vec<Option<Id>>,
     pub(super) steps: Vec<Step>,
     /// The values of all reads.
     values: Vec<Id>,
