@@ -9,6 +9,7 @@ mod cli_explore;
 mod cli_failure_file;
 #[cfg(target_os = "linux")]
 mod cli_faults;
+mod cli_gaps;
 mod cli_help;
 mod cli_hostile;
 mod cli_junit;

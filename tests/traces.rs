@@ -35,7 +35,8 @@ fn a_log_has_the_same_result_in_a_file_and_in_a_pipe() {
         ("plain.jsonl.gz", "5 steps,", false),
         ("tracing-json.jsonl", "2 steps,", true),
     ] {
-        for (name, (code, out, err)) in [(file, trace(&[file], b"")), ("stdin", trace(&["-"], &sample(file)))] {
+        let trace = |name: &str, input: &[u8]| trace(&[name, "--accept", "skipped-lines"], input);
+        for (name, (code, out, err)) in [(file, trace(file, b"")), ("stdin", trace("-", &sample(file)))] {
             assert!(code == 0 && out.contains(steps), "{file}: {out}{err}");
             assert_eq!(out.contains(&format!("skipped 1 line that is not an event: {name}:1")), skips, "{out}");
         }
@@ -44,7 +45,7 @@ fn a_log_has_the_same_result_in_a_file_and_in_a_pipe() {
 
 #[test]
 fn json_output_leaves_the_skipped_lines_to_standard_error() {
-    let (code, out, err) = trace(&["other-lines.jsonl", "--format", "json"], b"");
+    let (code, out, err) = trace(&["other-lines.jsonl", "--accept", "skipped-lines", "--format", "json"], b"");
     assert_eq!((code, err.as_str()), (0, "note: skipped 1 line that is not an event: other-lines.jsonl:1\n"));
     assert_eq!(serde_json::from_str::<serde_json::Value>(&out).unwrap()["steps"], 5);
 }
@@ -123,7 +124,8 @@ const UNRECORDED_ABORT: &[u8] = br#"{"node":"bank","action":"RMPrepare"}
 #[test]
 fn each_output_counts_the_assumed_steps() {
     let here = tempfile::tempdir().unwrap();
-    let command = "trace two-phase-commit - --quiet --report . --junit junit.xml --github --page page.html";
+    let command = "trace two-phase-commit - --accept assumed-step:TMAbort --quiet \
+                   --report . --junit junit.xml --github --page page.html";
     let (code, out, err) = run(here.path(), &command.split(' ').collect::<Vec<_>>(), UNRECORDED_ABORT);
     assert!(code == 0 && out.contains("assumed steps: TMAbort 1"), "{out}{err}");
     for file in ["index.html", "junit.xml", "summary.md", "page.html"] {
@@ -161,7 +163,8 @@ fn no_step_is_assumed_if_the_trace_needs_none() {
 fn a_variable_need_not_be_in_the_initial_state() {
     for (variable, pauses, code) in [("spent", 1, 0), ("spent", 2, 30), ("spend", 1, 2)] {
         let event = format!(r#"{{"node":0,"action":"Pause","state":{{"{variable}":{{"pauses":{pauses}}}}}}}"#);
-        let found = run(&samples(), &["trace", "lease-lock", "--bound", "paused", "-"], event.as_bytes());
+        let arguments = ["trace", "lease-lock", "--bound", "paused", "-", "--accept", "assumed-step"];
+        let found = run(&samples(), &arguments, event.as_bytes());
         assert_eq!(found.0, code, "{found:?}");
     }
 }
@@ -200,7 +203,8 @@ fn monitors_judge_decisions_votes_and_grants() {
     ] {
         let directory = tempfile::tempdir().unwrap();
         let line = |node: &str, state: &str| format!(r#"{{"node":"{node}","action":"{action}","state":{state}}}"#);
-        let correct = run(directory.path(), &["trace", model, "-"], line("a", first).as_bytes());
+        let correct =
+            run(directory.path(), &["trace", model, "-", "--accept", "assumption"], line("a", first).as_bytes());
         assert_eq!(correct.0, 0, "{correct:?}");
 
         let wrong = [line("a", first), line("b", second)].join("\n");
@@ -228,7 +232,8 @@ fn a_hidden_fault_that_the_bound_rules_out_excuses_nothing() {
     let events = br#"{"node":0,"action":{"Acquire":0}}
 {"node":1,"action":{"Acquire":1},"state":{"clients[0]":"holding"}}"#;
     for (failovers, code) in [("failovers=0", 30), ("failovers=1", 0)] {
-        let found = run(&samples(), &["trace", "naive-lock", "-", "--bound", "failover", "--set", failovers], events);
+        let command = format!("trace naive-lock - --bound failover --set {failovers} --accept assumed-step");
+        let found = run(&samples(), &command.split(' ').collect::<Vec<_>>(), events);
         assert_eq!(found.0, code, "{found:?}");
     }
 }

@@ -14,7 +14,8 @@
 //! | [`trace_without_assumed_steps`] | the same, for a program that records every step |
 //!
 //! Each function panics unless the verdict is *ok*: a violation, a vacuous and an incomplete check fail the test. The
-//! message of a violation has the steps that lead there, as the command line shows them.
+//! message of a violation has the steps that lead there, as the command line shows them. A liveness property
+//! that the boundary leaves partly tested fails the test too, unless [`Checks::accept`] names that gap.
 //!
 //! Searches of one process take turns, since each uses all processors. They end as *incomplete* before the process takes
 //! more than 80 % of the memory that is available.
@@ -26,18 +27,118 @@ use crate::cli::trace::MOST_STATES;
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
+use proofmark_conform::gaps::{self, Accepted};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
 use proofmark_engine::internal::failure::{behaviour, require_ok};
 use proofmark_engine::internal::search::{self, in_turn};
+use proofmark_engine::internal::steps::plain_lines;
+use proofmark_engine::internal::verdict;
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
 use proofmark_report::format::{self, link_option};
-use proofmark_vocabulary::{Catalogued, Profile};
+use proofmark_vocabulary::{Catalogued, Describe, Profile};
 use std::fmt::Write as _;
 use std::path::Path;
+
+/// The checks of models, code and traces, for a test that accepts gaps.
+#[derive(Clone, Debug, Default)]
+#[must_use = "call one of its checks"]
+pub struct Checks {
+    accepted: Accepted,
+}
+
+impl Checks {
+    /// Returns checks that accept no gap.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Accepts gaps by the names that a failed test prints, such as `partly-tested:PROPERTY`.
+    pub fn accept<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.accepted.extend(names);
+        self
+    }
+
+    /// Runs [`check_bounds`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn check_bounds<M: Catalogued>(&self) {
+        let bounds: Vec<_> = M::bounds().into_iter().filter(|bound| bound.profile == Profile::Ci).collect();
+        assert!(!bounds.is_empty(), "{} has no bound of the profile `ci`", M::NAME);
+        for bound in bounds {
+            self.check_bound::<M>(bound.name);
+        }
+    }
+
+    /// Runs [`check_bound`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn check_bound<M: Catalogued>(&self, bound: &str) {
+        let registry = Registry::new().model::<M>();
+        let entry = &registry.models()[0];
+        let judgement = judge(entry, bound, Options { chooses_search: true, ..Options::default() });
+        let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
+        self.require_ok(entry, bound, &judgement, &next);
+    }
+
+    /// Runs [`conform_protocol`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn conform_protocol<P: Protocol>(&self) {
+        conform_system(self, &SystemEntry::of_protocol::<P>());
+    }
+
+    /// Runs [`conform`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn conform<S: Linked>(&self) {
+        conform_system(self, &SystemEntry::of::<S>());
+    }
+
+    /// Runs [`trace`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn trace(&self, registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
+        check_trace(self, registry, model, files, &TraceOptions::new(MOST_STATES));
+    }
+
+    /// Runs [`trace_without_assumed_steps`].
+    ///
+    /// # Panics
+    /// Like that function.
+    #[track_caller]
+    pub fn trace_without_assumed_steps(&self, registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
+        let mut options = TraceOptions::new(MOST_STATES);
+        options.assume_steps = false;
+        check_trace(self, registry, model, files, &options);
+    }
+
+    /// Panics unless the verdict is *ok*, and all gaps are accepted. `next` is what to do about a violation.
+    #[track_caller]
+    fn require_ok(&self, entry: &ModelEntry, bound: &str, judgement: &Judgement, next: &str) {
+        let title = human::title(judgement);
+        require_ok(&title, judgement, next);
+
+        let case = || entry.case(Some(bound), &[], None);
+        let is_trusted = |property: &str| case().is_ok_and(|case| case.subject.model().trusts_boundary(property));
+        if let Err(refusal) = self.accepted.check(&verdict::gaps(judgement, &is_trusted)) {
+            panic!("{title} is {}: {}\n{METHODS}", refusal.verdict.name(), plain_lines(&refusal.text));
+        }
+    }
+}
 
 /// Checks a model at all its bounds of the profile `ci`.
 ///
@@ -45,11 +146,7 @@ use std::path::Path;
 /// Unless the verdict is *ok* at each bound, or if there is no such bound.
 #[track_caller]
 pub fn check_bounds<M: Catalogued>() {
-    let bounds: Vec<_> = M::bounds().into_iter().filter(|bound| bound.profile == Profile::Ci).collect();
-    assert!(!bounds.is_empty(), "{} has no bound of the profile `ci`", M::NAME);
-    for bound in bounds {
-        check_bound::<M>(bound.name);
-    }
+    Checks::new().check_bounds::<M>();
 }
 
 /// Checks a model at the bound of that name.
@@ -58,10 +155,7 @@ pub fn check_bounds<M: Catalogued>() {
 /// Unless the verdict is *ok*, or if there is no such bound.
 #[track_caller]
 pub fn check_bound<M: Catalogued>(bound: &str) {
-    let registry = Registry::new().model::<M>();
-    let judgement = judge(&registry.models()[0], bound, Options { chooses_search: true, ..Options::default() });
-    let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
-    require_ok(&human::title(&judgement), &judgement, &next);
+    Checks::new().check_bound::<M>(bound);
 }
 
 /// Checks a protocol's code against its model, as `proofmark conform` does: refinement at all bounds of the profile
@@ -74,7 +168,7 @@ pub fn check_bound<M: Catalogued>(bound: &str) {
 /// Unless the code conforms by each of these links.
 #[track_caller]
 pub fn conform_protocol<P: Protocol>() {
-    conform_system(&SystemEntry::of_protocol::<P>());
+    Checks::new().conform_protocol::<P>();
 }
 
 /// Checks code against its model by refinement, trace validation, model-driven tests and client histories, as
@@ -87,11 +181,11 @@ pub fn conform_protocol<P: Protocol>() {
 /// Unless the code conforms by each of these links.
 #[track_caller]
 pub fn conform<S: Linked>() {
-    conform_system(&SystemEntry::of::<S>());
+    Checks::new().conform::<S>();
 }
 
 #[track_caller]
-fn conform_system(system: &SystemEntry) {
+fn conform_system(checks: &Checks, system: &SystemEntry) {
     let name = system.name;
     let next = in_a_program("system", &format!("conform {name}"));
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
@@ -101,7 +195,7 @@ fn conform_system(system: &SystemEntry) {
         let missing =
             counterexample_file::counterexamples(&judgement).find_map(|(_, saved)| system.links.missing_step(&saved));
         let advice = missing.map_or_else(|| next.clone(), |missing| format!("{missing}\n{next}"));
-        require_ok(&human::title(&judgement), &judgement, &advice);
+        checks.require_ok(&system.cluster, bound.name, &judgement, &advice);
         explored.push(judgement);
     }
     let mut refinement = Conformance::of_clusters(name, &explored);
@@ -126,38 +220,40 @@ fn conform_system(system: &SystemEntry) {
 
 /// Checks a recorded trace as `proofmark trace` does, in the same formats. The events may be spread over several files.
 ///
-/// Actions that the trace never names may happen at any time. A note on standard error counts these assumed steps.
+/// If the trace is explained only with steps that it does not record, the test fails and names the gap. Use
+/// [`Checks::accept`] for steps that the program cannot record.
 ///
 /// If the trace fails, a page that shows it beside the model is written next to the first file, such as
 /// `queue.jsonl.html`. Any browser opens it.
 ///
 /// # Panics
-/// Unless the trace is a behaviour of the model, or if there is no such model or file.
+/// Unless the trace is a behaviour of the model and has no gaps, or if there is no such model or file.
 #[track_caller]
 pub fn trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
-    check_trace(registry, model, files, &TraceOptions::new(MOST_STATES));
+    Checks::new().trace(registry, model, files);
 }
 
-/// Checks a trace as [`trace`] does, but assumes no step between its events. Use it if the program records every step,
-/// so that the test fails if the program omits one, such as a flush.
+/// Checks a trace as [`trace`] does, but assumes no step between its events. If the program omits one, such as a flush,
+/// the test then shows the first event that needs it.
 ///
 /// # Panics
 /// Like [`trace`], and if the trace has a format whose steps are inferred, such as those of Raft.
 #[track_caller]
 pub fn trace_without_assumed_steps(registry: &Registry, model: &str, files: &[impl AsRef<Path>]) {
-    let mut options = TraceOptions::new(MOST_STATES);
-    options.assume_steps = false;
-    check_trace(registry, model, files, &options);
+    Checks::new().trace_without_assumed_steps(registry, model, files);
 }
 
 #[track_caller]
-fn check_trace(registry: &Registry, model: &str, files: &[impl AsRef<Path>], options: &TraceOptions) {
+fn check_trace(checks: &Checks, registry: &Registry, model: &str, files: &[impl AsRef<Path>], options: &TraceOptions) {
     let judged = in_turn(model, || {
         let inputs = open(files).map_err(|error| error.to_string())?;
         let case = registry.find(model).and_then(|row| case_for(&inputs, row, None, &[], None));
         let case = case.map_err(|error| error.to_string())?;
         follow(registry, &case, &inputs, options).map_err(|error| error.to_string())
     });
+    if let Err(refusal) = checks.accepted.check(&gaps::trace::of(&judged)) {
+        panic!("the trace of {model} is {}: {}\n{METHODS}", refusal.verdict.name(), plain_lines(&refusal.text));
+    }
     if let Some(skipped) = &judged.skipped {
         eprintln!("note: {skipped}");
     }
@@ -239,5 +335,7 @@ fn in_a_program(what: &str, command: &str) -> String {
     )
 }
 
+/// The advice after a refusal, since a function cannot accept gaps.
+const METHODS: &str = "`accept` and this check are methods of `testing::Checks::new()`.";
 /// Number of simulated runs, which is the command line's default.
 const SEEDS: u64 = 200;

@@ -196,7 +196,7 @@ fn a_trace_passes_through_states_with_one_hash() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let lines = [r#"{"node":0,"state":{"count":1}}"#, r#"{"node":0,"state":{"count":7}}"#];
     std::fs::write(&file, lines.join("\n")).unwrap();
-    testing::trace(&registry(), "counter", &[file.path()]);
+    testing::Checks::new().accept(["assumed-step"]).trace(&registry(), "counter", &[file.path()]);
 }
 
 #[test]

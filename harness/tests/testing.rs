@@ -310,7 +310,7 @@ fn a_trace_is_a_behaviour_or_fails_the_test() {
     };
     for possible in [1, 2] {
         record(possible);
-        testing::trace(&registry, "counter", &[&path]);
+        testing::Checks::new().accept(["assumed-step:Read"]).trace(&registry, "counter", &[&path]);
     }
     record(3);
     let (message, _) = failure(AssertUnwindSafe(|| testing::trace(&registry, "counter", &[&path])));
@@ -321,12 +321,14 @@ fn a_trace_is_a_behaviour_or_fails_the_test() {
 }
 
 #[test]
-fn a_trace_that_omits_a_step_fails_if_none_may_be_assumed() {
+fn a_trace_that_omits_a_step_fails_unless_that_is_accepted() {
     let registry = Registry::new().plain("counter", "", || Counter { has_lock: false });
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("trace.jsonl");
     std::fs::write(&path, r#"{"node":0,"action":{"Write":0}}"#).unwrap();
-    testing::trace(&registry, "counter", &[&path]);
+    let (message, _) = failure(AssertUnwindSafe(|| testing::trace(&registry, "counter", &[&path])));
+    assert!(message.contains(r#"add `.accept(["assumed-step:Read"])`"#), "{message}");
+    testing::Checks::new().accept(["assumed-step:Read"]).trace(&registry, "counter", &[&path]);
 
     let (message, _) =
         failure(AssertUnwindSafe(|| testing::trace_without_assumed_steps(&registry, "counter", &[&path])));
@@ -343,7 +345,7 @@ fn a_trace_may_have_constants_of_its_model() {
     let event =
         "{\"node\":0,\"action\":\"Write(0)\"}\n{\"node\":1,\"action\":\"Write(1)\",\"state\":{\"counter\":1}}\n";
     std::fs::write(&path, event).unwrap();
-    testing::trace(&registry, "counter", &[&path]);
+    testing::Checks::new().accept(["assumed-step:Read"]).trace(&registry, "counter", &[&path]);
     let header = "{\"trace\":3,\"model\":\"counter\",\"constants\":{\"lock\":true}}";
     std::fs::write(&path, format!("{header}\n{event}")).unwrap();
     let (message, _) = failure(AssertUnwindSafe(|| testing::trace(&registry, "counter", &[&path])));

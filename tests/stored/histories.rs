@@ -85,7 +85,7 @@ fn each_history_has_the_same_anomalies() {
         ("ee811736/seed-3.jsonl.gz", "set-full", 95, Some("lost-element")),
         ("ee811736/jobs.csv", "queue", 4, None),
         ("ee811736/lost-update.edn", "rw-register --consistency snapshot-isolation", 2, Some("lost-update")),
-        ("ee811736/lost-update.edn", "rw-register --consistency read-committed", 2, None),
+        ("ee811736/lost-update.edn", "rw-register --consistency read-committed --accept unseen-updates", 2, None),
         ("ee811736/registers.log", "cas-register --independent --initial 0", 3, Some("not-linearizable")),
         ("65fabde5/version-3.jsonl.gz", "set-full", 25, Some("lost-element")),
         ("65fabde5/broadcast.edn", "broadcast", 2, None),

@@ -55,7 +55,7 @@ fn traces_of_version_3_conform() {
         "witnessed": { "BecomeLeader": 1, "CountVote": 1, "Timeout": 1, "Vote": 1 },
         "compared": { "current_term": 2, "role": 2, "voted_for": 2, "voters": 2 },
     });
-    assert_fields(&here.run("trace raft election.jsonl", 0), &expected);
+    assert_fields(&here.run("trace raft election.jsonl --accept assumption:syncs", 0), &expected);
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn check(complete: fn(&mut Queue, usize, usize)) {
         complete(&mut queue, 0, slow);
     });
     let registry = Registry::new().plain("jobs", "Jobs that are claimed for a while.", || Jobs);
-    testing::trace(&registry, "jobs", &[&path]);
+    testing::Checks::new().accept(["assumed-step:Expire"]).trace(&registry, "jobs", &[&path]);
 }
 
 #[test]

@@ -67,8 +67,8 @@ pub struct TraceResult {
     /// Number of steps of each action that the trace does not record, in the behaviour that explains its events. `None`
     /// if the format does not tell them from the recorded steps.
     pub assumed_steps: Option<BTreeMap<String, u64>>,
-    /// Other assumptions of the check, each as a clause.
-    pub assumptions: Vec<String>,
+    /// Other assumptions of the check, each with the name that accepts it and a clause.
+    pub assumptions: Vec<(&'static str, String)>,
 }
 
 impl TraceResult {
@@ -86,7 +86,7 @@ impl TraceResult {
         if !steps.is_empty() {
             clauses.push(format!("assumed steps: {}", steps.join(", ")));
         }
-        clauses.extend(self.assumptions.iter().map(|assumption| format!("assumed: {assumption}")));
+        clauses.extend(self.assumptions.iter().map(|(_, clause)| format!("assumed: {clause}")));
         clauses
     }
 

@@ -10,6 +10,7 @@
 //! | [`sim`], [`trace`] | the simulator, and the validation of its traces |
 //! | [`cover`], [`links`] | paths through the model that the code is driven along, and all links of a system |
 //! | [`history`] | checks of histories, such as linearizability |
+//! | [`gaps`] | the promises that the check of a recorded history or trace has left open |
 //! | [`interleave`], [`explain`] | interleavings of threads, and the check of their histories against the model |
 //! | [`outcome`] | the result of a link |
 //! | [`alignment`] | a run of the code next to its model, for display |
@@ -23,6 +24,7 @@ mod counts;
 pub mod cover;
 pub mod explain;
 pub mod external_trace;
+pub mod gaps;
 pub mod interleave;
 pub mod links;
 pub mod mapping;

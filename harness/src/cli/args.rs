@@ -12,6 +12,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use proofmark_check::memory;
 use proofmark_check::simulate::Walks;
 use proofmark_check::{Engine, Fingerprint, Options};
+use proofmark_conform::gaps::{Accepted, Spelling};
 use proofmark_conform::links::Link;
 use proofmark_input::names::InputError;
 use proofmark_input::units::{parse_positive_duration as duration, parse_size};
@@ -127,6 +128,8 @@ pub(super) struct Verify {
     /// Compare full states instead of fingerprints, as `check --exact` does
     #[arg(long)]
     pub(super) exact: bool,
+    #[command(flatten)]
+    pub(super) gaps: Gaps,
 }
 
 /// Arguments of `conform`.
@@ -194,6 +197,8 @@ pub(super) struct Trace {
     /// The trace records every step: do not assume any between its events
     #[arg(long)]
     pub(super) no_assumed_steps: bool,
+    #[command(flatten)]
+    pub(super) gaps: Gaps,
     /// Shrink a trace that diverges, and write the result to this file
     #[arg(long, value_name = "FILE")]
     pub(super) shrink: Option<PathBuf>,
@@ -223,6 +228,22 @@ pub(super) struct Explore {
     /// initial ones
     #[arg(long, value_name = "DIR", conflicts_with_all = ["listen", "open"])]
     pub(super) export: Option<PathBuf>,
+}
+
+/// The gaps that a command accepts.
+#[derive(Clone, Debug, Default, Args)]
+pub(super) struct Gaps {
+    /// Accept a gap: a promise that was not checked, by the name that the report prints; may be repeated
+    #[arg(long, value_name = "NAME")]
+    accept: Vec<String>,
+}
+
+impl Gaps {
+    pub(super) fn accepted(&self) -> Accepted {
+        let mut accepted = Accepted::new(Spelling::Flag);
+        accepted.extend(self.accept.iter().map(String::as_str));
+        accepted
+    }
 }
 
 /// A bound of a model, perhaps with changed constants or a bug planted.
@@ -257,6 +278,8 @@ pub(super) struct Check {
     /// Do not check this property; may be repeated
     #[arg(long, value_name = "NAME")]
     pub(super) skip_property: Vec<String>,
+    #[command(flatten)]
+    pub(super) gaps: Gaps,
     /// Stop at a model's first violation
     #[arg(long)]
     pub(super) fail_fast: bool,
@@ -464,7 +487,7 @@ Exit codes:
   11  deadlock
   12  safety violation
   13  liveness violation
-  20  incomplete: the search reached a limit and found no violation
+  20  incomplete: no violation was found, but a limit was reached or a gap is not accepted
   21  vacuous: something was not tested, such as an action that never fired or an unreached goal
   30  the code diverges from its model
   31  a mutant survived

@@ -44,6 +44,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     }
     session.limits = args.limits();
     session.exact = args.exact;
+    session.accepted = Some(args.gaps.accepted());
 
     let options = args.options();
     let large = args.scale.option().map(|_| Large::connect(&args.scale, &options)).transpose();

@@ -12,7 +12,7 @@ pub(super) const DEADLOCK: u8 = 11;
 pub(super) const SAFETY: u8 = 12;
 /// Liveness is violated.
 pub(super) const LIVENESS: u8 = 13;
-/// A limit was reached.
+/// A limit was reached, or a gap is not accepted.
 pub(super) const INCOMPLETE: u8 = 20;
 /// Something was not tested.
 pub(super) const VACUOUS: u8 = 21;
@@ -52,7 +52,7 @@ pub(super) fn meaning(code: u8) -> &'static str {
         DEADLOCK => "deadlock",
         SAFETY => "safety violation",
         LIVENESS => "liveness violation",
-        INCOMPLETE => "incomplete: a limit was reached, and no violation was found",
+        INCOMPLETE => "incomplete: no violation was found, but a limit was reached or a gap is not accepted",
         VACUOUS => "vacuous: something was not tested",
         DIVERGED => "the code diverges from its model",
         SURVIVED => "a mutant survived",

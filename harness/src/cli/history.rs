@@ -2,6 +2,7 @@
 
 mod address_space;
 mod checker;
+mod gaps;
 mod reader;
 mod rename;
 #[cfg(test)]
@@ -244,7 +245,7 @@ fn check(
     if !args.independent && has_keys_in_values(&history) {
         return Err(refuse(HistoryError::new("its values have the form [key value]; add --independent")));
     }
-    let history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
+    let mut history = if args.independent { history.split_keys().map_err(refuse)? } else { history };
     if incomplete.is_some() && !history.operations().is_empty() && !args.model.can_check_prefix(&args.rules) {
         let reason = "The history is truncated, and this check needs all of it, so nothing was checked.";
         return Ok((history, CheckResult::undecided(reason)));
@@ -252,6 +253,8 @@ fn check(
     let checked = args.model.check(&history, incomplete.is_none(), &args.rules, limits);
     let mut result = checked.map_err(rename::with_hint).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
+    let again = |other: &RecordedHistory| args.model.check(other, false, &args.rules, limits);
+    gaps::judge(&mut history, &mut result, &args.rules.accepted(), &again);
     Ok((history, result))
 }
 

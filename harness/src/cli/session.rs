@@ -1,5 +1,6 @@
 //! State of one run of the program, which all commands share.
 
+mod gaps;
 mod reports;
 
 use super::args::{Format, GlobalArgs};
@@ -9,6 +10,7 @@ use super::watch::Watcher;
 use super::{Failure, exit, human, interrupt, panics, report_failure};
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Compared, Options};
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::interleave::CaseResult;
 use proofmark_conform::outcome::Conformance;
 use proofmark_explore::view::RunView;
@@ -55,6 +57,8 @@ pub(super) struct Session<'a> {
     pub(super) limits: Vec<String>,
     /// Whether searches keep all states and compare them with `==`.
     pub(super) exact: bool,
+    /// The gaps that the checks of models may have. `None` if their verdicts are not what the command reports.
+    pub(super) accepted: Option<Accepted>,
     /// The states that each search has compared.
     pub(super) compared: Vec<Compared>,
     /// Number of searches that have found other counts than the recorded ones.
@@ -82,6 +86,7 @@ impl<'a> Session<'a> {
             undone: None,
             limits: Vec::new(),
             exact: false,
+            accepted: None,
             compared: Vec::new(),
             other_counts: 0,
         }
@@ -145,11 +150,14 @@ impl<'a> Session<'a> {
         let watcher = Watcher::new(label.clone(), self.global.quiet, Some(case.bound.expected));
         let checked = panics::catch(|| check(&watcher));
         drop(watcher);
-        let (judgement, mut extra) = match checked {
+        let (mut judgement, mut extra) = match checked {
             Ok(Ok(checked)) => checked,
             Ok(Err(refused)) => return Err(Failure::Usage(format!("{label}: {refused}"))),
             Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
         };
+        if let Some(accepted) = &self.accepted {
+            extra.remarks.extend(gaps::judge(&mut judgement, case, accepted));
+        }
         for (id, saved) in store::counterexamples(&judgement) {
             self.keep_one(&id, &saved);
         }
@@ -196,7 +204,10 @@ impl<'a> Session<'a> {
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
     pub(super) fn explore(&mut self, row: &ModelEntry, case: &Case, options: &Options) -> Result<Judgement, Failure> {
-        let (judgement, _) = self.check(row, case, options)?;
+        let accepted = self.accepted.take();
+        let checked = self.check(row, case, options);
+        self.accepted = accepted;
+        let (judgement, _) = checked?;
         self.report.checks.pop();
         Ok(judgement)
     }

@@ -1,5 +1,6 @@
 mod actor_views;
 mod advice;
+mod gaps;
 mod pins;
 mod size;
 mod verify;

@@ -7,7 +7,9 @@ use super::output::{DOUBT, FAINT, note, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, panics};
 use proofmark_check::text::plural;
+use proofmark_conform::alignment::AlignmentVerdict;
 use proofmark_conform::external_trace::{Input, Skipped, Source, TraceOptions, TraceResult, shrink};
+use proofmark_conform::gaps::{self, Accepted, Refusal};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_export::trace_page;
 use proofmark_registry::internal::follow_within_bound;
@@ -31,13 +33,14 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     options.assume_steps = !asked.no_assumed_steps;
     let judged = ending_at_once(|| panics::catch(|| follow(registry, &case, &inputs, &options)));
     let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
-    let followed = judged?;
+    let mut followed = judged?;
+    let refusal = judge_gaps(&mut followed, &asked.gaps.accepted());
     let verdict = followed.found.verdict;
     let page = match &asked.page {
         Some(file) => Some((file, page_of(&followed, &inputs)?)),
         None => None,
     };
-    record(session, &followed)?;
+    record(session, &followed, refusal.as_deref())?;
     if !session.json() && !session.global.quiet {
         for (at, event) in followed.before().iter().enumerate() {
             let label = if at == 0 { "before it:" } else { "" };
@@ -51,7 +54,16 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         }
         session.report.add_reservation(clause);
     }
-    report_skipped(session, followed.skipped);
+    if let Some(refusal) = refusal {
+        if !session.json() {
+            for line in refusal.lines() {
+                session.out.line(format_args!("{:12}{}", "", plain_lines(line)));
+            }
+        }
+        session.report.gaps.insert(followed.found.system, refusal);
+    } else {
+        report_skipped(session, followed.skipped);
+    }
     if let Some(file) = &asked.shrink {
         let text = match verdict {
             ConformVerdict::Diverged => write_shorter(registry, &case, &inputs, &options, file)?,
@@ -71,8 +83,18 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     Ok(code_of(verdict))
 }
 
-/// Prints the result with its assumptions, and keeps both for the reports.
-fn record(session: &mut Session<'_>, followed: &TraceResult) -> Result<(), Failure> {
+/// Makes a trace that conforms incomplete if it has gaps that are not accepted, and then returns the text about them.
+fn judge_gaps(followed: &mut TraceResult, accepted: &Accepted) -> Option<String> {
+    let Refusal { text, .. } = accepted.check(&gaps::trace::of(followed)).err()?;
+    followed.found.verdict = ConformVerdict::Incomplete;
+    if let Some(beside) = &mut followed.beside {
+        beside.verdict = AlignmentVerdict::Undecided(None, text.lines().next().unwrap_or_default().to_owned());
+    }
+    Some(text)
+}
+
+/// Prints the result, and keeps it for the reports. Unless `refusal` names its assumptions, they are reservations.
+fn record(session: &mut Session<'_>, followed: &TraceResult, refusal: Option<&str>) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Line<'a> {
         #[serde(flatten)]
@@ -80,8 +102,10 @@ fn record(session: &mut Session<'_>, followed: &TraceResult) -> Result<(), Failu
         not_recorded: &'a [String],
         #[serde(skip_serializing_if = "Option::is_none")]
         assumed_steps: Option<&'a BTreeMap<String, u64>>,
-        #[serde(skip_serializing_if = "<[_]>::is_empty")]
-        assumptions: &'a [String],
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        assumptions: Vec<&'a String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<&'a str>,
     }
     let TraceResult { found, missing, assumed_steps, assumptions, .. } = followed;
     if session.json() {
@@ -89,22 +113,18 @@ fn record(session: &mut Session<'_>, followed: &TraceResult) -> Result<(), Failu
             found,
             not_recorded: missing,
             assumed_steps: assumed_steps.as_ref(),
-            assumptions,
+            assumptions: assumptions.iter().map(|(_, clause)| clause).collect(),
+            reason: refusal,
         })?;
     } else {
         print_link(session, found, Shown::Each);
     }
 
-    for clause in followed.assumed() {
+    for clause in followed.assumed().into_iter().filter(|_| refusal.is_none()) {
         if !session.json() {
             session.out.line(format_args!("{:12}{DOUBT}{}{DOUBT:#}", "", plain_lines(&clause)));
         }
         session.report.add_reservation(clause);
-    }
-    let has_assumed_steps = assumed_steps.as_ref().is_some_and(|steps| !steps.is_empty());
-    if has_assumed_steps && found.verdict == ConformVerdict::Ok && !session.json() && !session.global.quiet {
-        let advice = "if the program records every step, use `trace --no-assumed-steps`";
-        session.out.line(format_args!("{:12}{FAINT}{advice}{FAINT:#}", ""));
     }
     session.remember_conformance(found.clone());
     Ok(())
@@ -168,7 +188,7 @@ pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: 
         session.out.line("");
     }
     let code = code_of(followed.found.verdict);
-    record(session, &followed)?;
+    record(session, &followed, None)?;
     report_skipped(session, followed.skipped);
     Ok(code)
 }

@@ -27,6 +27,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
         interrupt::limit(time);
     }
     session.exact = args.exact;
+    session.accepted = Some(args.gaps.accepted());
     let registry = session.registry;
     let work = Work::plan(session, registry, args)?;
     session.refuse_unwritable()?;

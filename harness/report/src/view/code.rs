@@ -112,6 +112,9 @@ impl SystemView {
                 if let Some(details) = driver {
                     link.add_driver(details);
                 }
+                if let Some(gaps) = report.gaps.get(system) {
+                    link.set_reason(gaps);
+                }
                 link
             })
             .collect();
@@ -181,13 +184,18 @@ impl LinkView {
         self.reservations.extend_from_slice(&details.reservations);
 
         if let Some(reason) = &details.reason {
-            let (finding, advice) = reason.split_once('\n').unwrap_or((reason, ""));
-            self.findings = vec![finding.to_owned()];
-            advice.clone_into(&mut self.advice);
+            self.set_reason(reason);
         }
         if let Some(divergence) = &mut self.divergence {
             divergence.add_driver(details, &self.command);
         }
+    }
+
+    /// Replaces the findings by the first line of a text. The other lines are advice.
+    fn set_reason(&mut self, reason: &str) {
+        let (finding, advice) = reason.split_once('\n').unwrap_or((reason, ""));
+        self.findings = vec![finding.to_owned()];
+        advice.clone_into(&mut self.advice);
     }
 
     /// Returns the text that follows the findings: the divergence, or else the advice.

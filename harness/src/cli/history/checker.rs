@@ -2,6 +2,7 @@
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Arg, Command};
+use proofmark_conform::gaps::{self, Accepted, Spelling};
 use proofmark_conform::history::invariants::{self, Invariant};
 use proofmark_conform::history::objects::{self, Model};
 use proofmark_conform::history::transactions::{self, Consistency, Workload};
@@ -30,8 +31,8 @@ pub(super) struct Rules {
     /// Transactions: the versions of each key must follow real time
     #[arg(long)]
     linearizable_keys: bool,
-    /// Transactions: anomalies that only get a note, such as lost-update,G2-item
-    #[arg(long, value_name = "ANOMALY", value_delimiter = ',', value_parser = acceptable)]
+    /// Accept a gap, by the name that the report prints; transactions: also an anomaly, such as lost-update (repeatable)
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = acceptable)]
     accept: Vec<String>,
     /// Registers, rw-register: value before the first write, in EDN (default: nil)
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, value_parser = str::parse::<Value>)]
@@ -54,6 +55,18 @@ pub(super) struct Rules {
 }
 
 impl Rules {
+    /// Returns the gaps that `--accept` names.
+    pub(super) fn accepted(&self) -> Accepted {
+        let mut accepted = Accepted::new(Spelling::Flag);
+        accepted.extend(self.accept.iter().map(String::as_str));
+        accepted
+    }
+
+    /// Returns the anomalies that `--accept` names.
+    fn anomalies(&self) -> impl Iterator<Item = &str> {
+        self.accept.iter().map(String::as_str).filter(|name| !is_gap(name))
+    }
+
     /// Returns the given options that can change a verdict, except the consistency level, as they are typed.
     pub(super) fn options(&self) -> impl Iterator<Item = String> {
         let flags = [
@@ -105,7 +118,7 @@ impl Checker {
         match self {
             Self::Transactions(_) => {
                 rules.consistency.unwrap_or_default().implies(Consistency::StrongSnapshotIsolation)
-                    && rules.accept.is_empty()
+                    && rules.anomalies().next().is_none()
             }
             Self::Invariant(Invariant::Set | Invariant::SetFull | Invariant::Broadcast | Invariant::TotalQueue) => {
                 false
@@ -125,7 +138,7 @@ impl Checker {
             ("--consistency", rules.consistency.is_some(), &transactions),
             ("--linearizable-keys", rules.linearizable_keys, &transactions),
             ("--all-levels", rules.all_levels, &transactions),
-            ("--accept", !rules.accept.is_empty(), &transactions),
+            ("--accept with an anomaly", rules.anomalies().next().is_some(), &transactions),
             ("--initial", rules.initial.is_some(), &initialised),
             ("--nil-reads-anything", rules.nil_reads_anything, &registers),
             ("--failed-cas-compares", rules.failed_cas_compares, &[Self::Object(Model::CasRegister)]),
@@ -163,7 +176,7 @@ impl Checker {
                 options.linearizable_keys = rules.linearizable_keys;
                 options.tries_other_levels = is_whole;
                 options.skips_other_levels_if_large = !rules.all_levels;
-                rules.accept.iter().try_for_each(|name| options.accept(name)).map_err(HistoryError::new)?;
+                rules.anomalies().try_for_each(|name| options.accept(name)).map_err(HistoryError::new)?;
                 transactions::check(history, workload, rules.consistency.unwrap_or_default(), &options, limits)
             }
             Self::Invariant(invariant) => {
@@ -194,7 +207,16 @@ impl TypedValueParser for LevelParser {
 }
 
 fn acceptable(name: &str) -> Result<String, String> {
-    transactions::Options::default().accept(name).map(|()| name.to_owned())
+    if !is_gap(name) {
+        let gaps: Vec<_> = gaps::history::KINDS.iter().map(|kind| kind.name).collect();
+        let with_gaps = |anomalies| format!("{anomalies}; or name a gap: {}", gaps.join(", "));
+        transactions::Options::default().accept(name).map_err(with_gaps)?;
+    }
+    Ok(name.to_owned())
+}
+
+fn is_gap(name: &str) -> bool {
+    gaps::history::KINDS.iter().any(|kind| kind.name == name)
 }
 
 /// Returns a parser that finds an item by its name, and lists the names in the help.

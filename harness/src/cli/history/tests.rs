@@ -47,23 +47,27 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("register", "[]", exit::INCOMPLETE),
         ("register", CONCATENATED, exit::USAGE),
         ("register --order-by time", CONCATENATED, exit::SAFETY),
-        ("register --order-by line", CONCATENATED, exit::OK),
+        ("register --order-by line --accept unseen-updates", CONCATENATED, exit::OK),
         ("register", STALE, exit::SAFETY),
         ("register --nil-reads-anything", &format!("{STALE}{READ}"), exit::OK),
-        ("register --initial -3", &format!("0 :invoke :read nil\n0 :ok :read -3\n{WRITE}"), exit::OK),
+        (
+            "register --initial -3 --accept unseen-updates",
+            &format!("0 :invoke :read nil\n0 :ok :read -3\n{WRITE}"),
+            exit::OK,
+        ),
         ("register", two_keys, exit::USAGE),
-        ("register --independent --threads 2", two_keys, exit::OK),
+        ("register --independent --threads 2 --accept unseen-updates", two_keys, exit::OK),
         ("cas-register", &failed_cas, exit::OK),
         ("cas-register --failed-cas-compares", &failed_cas, exit::SAFETY),
         ("list-append", WRITE_SKEW, exit::SAFETY),
-        ("list-append --consistency snapshot-isolation", WRITE_SKEW, exit::OK),
-        ("list-append --consistency strong-snapshot-isolation", WRITE_SKEW, exit::OK),
+        ("list-append --consistency snapshot-isolation --accept unseen-updates", WRITE_SKEW, exit::OK),
+        ("list-append --consistency strong-snapshot-isolation --accept unseen-updates", WRITE_SKEW, exit::OK),
         ("list-append --consistency Strong-Serializable", WRITE_SKEW, exit::SAFETY),
         ("list-append --consistency strong-serialisable", WRITE_SKEW, exit::USAGE),
-        ("list-append --accept lost-update,G2-item", WRITE_SKEW, exit::OK),
+        ("list-append --accept lost-update,G2-item --accept unseen-updates", WRITE_SKEW, exit::OK),
         ("list-append --accept lost-update", WRITE_SKEW, exit::SAFETY),
         ("list-append --accept skew", WRITE_SKEW, exit::USAGE),
-        ("rw-register --consistency serializable", missed_write, exit::OK),
+        ("rw-register --consistency serializable --accept unseen-updates", missed_write, exit::OK),
         ("rw-register --consistency serializable --linearizable-keys", missed_write, exit::SAFETY),
         ("rw-register --consistency read-committed", half_seen, exit::OK),
         ("rw-register --consistency monotonic-atomic-view", half_seen, exit::SAFETY),
@@ -73,7 +77,7 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("counter", partial_add, exit::OK),
         ("counter --linearizable", partial_add, exit::SAFETY),
         ("bank", overdrawn, exit::SAFETY),
-        ("bank --negative-balances", overdrawn, exit::OK),
+        ("bank --negative-balances --accept no-transfers,unchecked-total", overdrawn, exit::OK),
         ("bank --negative-balances --total 5", overdrawn, exit::SAFETY),
         ("set-full", stale_set, exit::OK),
         ("set-full --linearizable", stale_set, exit::SAFETY),
@@ -87,6 +91,8 @@ fn verdicts_and_options_decide_the_exit_code() {
         ("list-append --consistency serializable", cut_off_write, exit::INCOMPLETE),
         ("register --timeout 1ns", WRITE, exit::INCOMPLETE),
         ("register --memory 1MiB", WRITE, exit::INCOMPLETE),
+        ("register --accept lost-update", READ, exit::USAGE),
+        ("register --accept unread-counter", READ, exit::OK),
         ("mutex", WRITE, exit::USAGE),
         ("register", "a shopping list", exit::USAGE),
         ("register --consistency serializable", WRITE, exit::USAGE),
@@ -116,10 +122,10 @@ fn reports_have_each_history_and_each_file_that_was_refused() {
 }
 
 #[test]
-fn junit_has_the_reservations_about_a_valid_history() {
-    let (code, directory) = run_on("counter", &[b"0 :invoke :add 1\n0 :ok :add 1\n"]);
+fn junit_has_the_accepted_gaps_of_a_valid_history() {
+    let (code, directory) = run_on("counter --accept unread-counter", &[b"0 :invoke :add 1\n0 :ok :add 1\n"]);
     let junit = fs::read_to_string(directory.path().join("junit.xml")).unwrap();
-    assert!(code == exit::OK && junit.contains("<system-out>The history has no `read`"), "{junit}");
+    assert!(code == exit::OK && junit.contains("<system-out>Accepted: the history has no `read`"), "{junit}");
 }
 
 #[test]
@@ -217,7 +223,12 @@ fn public_histories_get_their_expected_verdicts() {
                 (_, _, [level]) if !level.is_empty() => format!("--consistency {level}"),
                 _ => String::new(),
             };
-            let (_, result) = checked(&parsed(&format!("{model} {options}")), &root.join(tool).join(file));
+            let check = |accepted: &str| {
+                checked(&parsed(&format!("{model} {options} {accepted}")), &root.join(tool).join(file)).1
+            };
+            let gaps = gaps_of_public_history(file);
+            let result = check(&gaps.map_or_default(|gaps| format!("--accept {gaps}")));
+            assert!(gaps.is_none() || check("").validity() == Validity::Undecided, "{tool}/{file} has no gap");
             let expected = if valid == "true" { Validity::Valid } else { Validity::Violated };
             assert_eq!(result.validity(), expected, "{tool}/{file}: {result:?}");
             let is_reduced = result.anomalies.iter().all(|anomaly| anomaly.operations.len() < 10);
@@ -226,4 +237,14 @@ fn public_histories_get_their_expected_verdicts() {
         }
     }
     assert!(count > 240, "{count}");
+}
+
+/// Returns the gaps of a public history that its own project counts as valid.
+fn gaps_of_public_history(file: &str) -> Option<&'static str> {
+    match file {
+        "jepsen/counter.edn" | "jepsen/counter.json" => Some("unread-counter"),
+        "jepsen/bank-neg.edn" => Some("no-transfers,unchecked-total"),
+        _ if file.contains("good/mongodb-v0-ack-rollback-") => Some("few-successes"),
+        _ => None,
+    }
 }

@@ -64,10 +64,12 @@ pub(crate) fn check(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     })?;
 
     if transactions.values().any(|participants| participants.declared.is_empty()) {
-        result.assumptions.push("a transaction without `Begin` needs only its recorded votes".to_owned());
+        result
+            .assumptions
+            .push(("participants", "a transaction without `Begin` needs only its recorded votes".to_owned()));
     }
     if !is_ordered {
-        result.assumptions.push("each vote came before the commits of its transaction".to_owned());
+        result.assumptions.push(("vote-order", "each vote came before the commits of its transaction".to_owned()));
     }
     Ok(result)
 }

@@ -45,7 +45,7 @@ pub(crate) fn check(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     })?;
 
     if !has_proposals {
-        result.assumptions.push("each decided value was proposed".to_owned());
+        result.assumptions.push(("proposals", "each decided value was proposed".to_owned()));
     }
     Ok(result)
 }

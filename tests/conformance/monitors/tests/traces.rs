@@ -83,7 +83,7 @@ fn grants_get_their_verdicts() {
 #[test]
 fn a_result_names_what_was_not_checked() {
     let assumptions = |kind, events| judge(kind, events).unwrap().assumptions;
-    assert_eq!(assumptions(LOG, "a Decide value=1"), ["each decided value was proposed"]);
+    assert_eq!(assumptions(LOG, "a Decide value=1"), [("proposals", "each decided value was proposed".to_owned())]);
     assert_eq!(assumptions(LOG, "a Propose value=1; a Decide value=1").len(), 0);
     assert_eq!(assumptions(COMMITMENT, "a Vote commit=true | c Decide commit=true").len(), 2);
     assert_eq!(assumptions(COMMITMENT, r#"a Begin participants=["a"]; a Decide commit=false"#).len(), 0);

@@ -109,7 +109,8 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
     let unsynced: Vec<_> = unsynced.map(ToString::to_string).collect();
     if !unsynced.is_empty() {
         let servers = unsynced.join(", ");
-        followed.assumptions.push(format!("writes are durable at once on servers that record no Sync ({servers})"));
+        let clause = format!("writes are durable at once on servers that record no Sync ({servers})");
+        followed.assumptions.push(("syncs", clause));
     }
     Ok(followed)
 }

@@ -44,7 +44,10 @@ fn keys_in_values_are_recognised_by_the_new_names() {
     let text = "0 :invoke :set [x 1]\n0 :ok :set [x 1]\n0 :invoke :get [y nil]\n0 :ok :get [y nil]\n";
     let arguments = "register --rename set=write --rename get=read";
     assert!(checked(arguments, text).unwrap_err().ends_with("add --independent"));
-    assert_eq!(checked(&format!("{arguments} --independent"), text).unwrap().1.validity(), Validity::Valid);
+    assert_eq!(
+        checked(&format!("{arguments} --independent --accept unseen-updates"), text).unwrap().1.validity(),
+        Validity::Valid
+    );
 }
 
 #[test]

@@ -1,0 +1,63 @@
+//! Tests of the gaps of `check` and `verify`, and of the manual's table of gaps.
+
+use super::{Chain, ends};
+use crate::cli::exit;
+use proofmark_conform::gaps;
+use proofmark_registry::{ModelEntry, Registry};
+use proofmark_vocabulary::{Adapted, Bound, Property};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Returns a chain whose boundary ends the behaviour from 95 shortly before its goal.
+fn cut_short() -> Chain {
+    let claims = || vec![Property::eventually("reaches a ten", |_, count: &u8| count.is_multiple_of(10))];
+    Chain { initial: vec![85, 95], end: 100, claims }
+}
+
+/// Returns the exit code of a command, and its results as XML.
+fn run(registry: Registry, command: &str, options: &[&str]) -> (u8, String) {
+    let here = tempfile::tempdir().unwrap();
+    let file = here.path().join("results.xml");
+    let outputs = [command, "chain", "--report", here.path().to_str().unwrap(), "--junit", file.to_str().unwrap()];
+    (ends(registry, &[&outputs, options].concat()), std::fs::read_to_string(file).unwrap())
+}
+
+#[test]
+fn a_partly_tested_property_fails_unless_it_is_accepted() {
+    let registry = || Registry::new().plain("chain", "", cut_short);
+    for command in ["check", "verify"] {
+        for options in [&[][..], &["--accept", "partly-tested:another"]] {
+            let (code, xml) = run(registry(), command, options);
+            assert_eq!(code, exit::INCOMPLETE, "{xml}");
+            assert!(xml.contains(r#"type="incomplete""#) && xml.contains("partly-tested:reaches a ten"), "{xml}");
+        }
+        let (code, xml) = run(registry(), command, &["--accept", "unused", "--accept", "partly-tested:reaches a ten"]);
+        assert!(code == exit::OK && !xml.contains("<failure"), "{xml}");
+    }
+}
+
+#[test]
+fn a_model_that_trusts_its_boundary_or_stays_within_it_has_no_gap() {
+    let trusting = || Arc::new(Adapted::new(cut_short()).trust_boundary("reaches a ten"));
+    let mut row = ModelEntry::new("chain", "", move |_, _| Ok(Box::new(trusting())));
+    row.bounds = Bound::table(&[], &[("ci", "", "", [16, 15, 10])]);
+    assert_eq!(run(Registry::new().model_entry(row), "check", &[]).0, exit::OK);
+
+    let within = Registry::new().plain("chain", "", || Chain { initial: vec![85], end: 90, ..cut_short() });
+    assert_eq!(run(within, "check", &[]).0, exit::OK);
+}
+
+#[test]
+fn the_manual_lists_the_gaps_of_histories_and_traces() {
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/verdicts.md");
+    let page = std::fs::read_to_string(page).unwrap();
+    let section = page.lines().skip_while(|&line| line != "## Gaps").skip(1).take_while(|it| !it.starts_with("## "));
+    let rows = section.filter(|line| line.starts_with("| `"));
+    let rows: Vec<Vec<_>> =
+        rows.map(|row| row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect()).collect();
+    for (tool, kinds) in [("history", gaps::history::KINDS), ("trace", gaps::trace::KINDS)] {
+        let of_tool = rows.iter().filter(|cells| cells[2].split(['`', ',', ' ']).any(|word| word == tool));
+        let listed: BTreeSet<_> = of_tool.map(|cells| (cells[1].split(':').next().unwrap(), cells[3])).collect();
+        assert_eq!(listed, kinds.iter().map(|kind| (kind.name, kind.verdict.name())).collect(), "{tool}");
+    }
+}
