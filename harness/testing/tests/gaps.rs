@@ -3,6 +3,8 @@
 use crate::graph::Graph;
 use crate::models::failure;
 use proofmark_engine::internal::gaps::KINDS;
+#[cfg(feature = "crash-points")]
+use proofmark_testing::crash_points::internal as crash_points;
 use proofmark_testing::{Config, check, checker};
 use std::collections::BTreeSet;
 
@@ -68,7 +70,9 @@ fn the_manual_lists_each_kind_with_its_tools_and_its_verdict() {
         ("Nodes", proofmark_testing::nodes::internal::KINDS),
         ("Threads", proofmark_testing::threads::internal::KINDS),
         #[cfg(feature = "crash-points")]
-        ("crash points", proofmark_testing::crash_points::internal::KINDS),
+        ("crash points", &[crash_points::KINDS, crash_points::SHARED_KINDS].concat()[..]),
+        #[cfg(feature = "sim")]
+        ("Simulation", proofmark_testing::sim::internal::KINDS),
     ] {
         let of_tool = rows.iter().filter(|cells| cells[2].contains(tool));
         let listed: BTreeSet<_> = of_tool.map(|cells| (cells[1].split(':').next().unwrap(), cells[3])).collect();

@@ -4,7 +4,13 @@ mod lost_request;
 
 use lost_request::{Action, LostRequest, Request};
 use proofmark_check::{AnyModel, Finding, LEFT, Options, PropertyOutcome, Undecided, check};
-use proofmark_vocabulary::{Adapted, Describe, Fairness, Model, Plain, Temporal, Value};
+use proofmark_harness::testing::{self, Checks};
+use proofmark_vocabulary::{
+    Adapted, Bound, Catalogued, Constant, ConstantError, Constants, Describe, Fairness, Model, Mutant, Plain, Profile,
+    PropertySet, Temporal, Value,
+};
+use std::convert::Infallible;
+use std::panic::catch_unwind;
 use std::sync::Arc;
 
 const CORRECT: LostRequest = LostRequest { is_lossy: false, delay: 1, breaks_at: u32::MAX };
@@ -114,4 +120,35 @@ fn the_other_kinds_of_liveness_are_probed_too() {
     assert_holds_in_part(Temporals(CORRECT));
     let names: Vec<_> = judge(Temporals(LOSSY)).1.into_iter().map(|undecided| undecided.property).collect();
     assert_eq!(names, ["eventually", "leads to", "always can"]);
+}
+
+impl Catalogued for Temporals {
+    type Bug = Infallible;
+
+    const NAME: &'static str = "request";
+    const ABOUT: &'static str = "A request is answered after a tick.";
+    const MUTANTS: &'static [Mutant<Infallible>] = &[];
+
+    fn constants() -> Vec<Constant> {
+        Vec::new()
+    }
+
+    fn bounds() -> Vec<Bound> {
+        let properties = PropertySet::AllBut(&["leads to", "always can"]);
+        let (about, profile) = ("three ticks", Profile::Ci);
+        vec![Bound { name: "ci", about, profile, constants: Vec::new(), properties, expected: &[], counts: None }]
+    }
+
+    fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
+        Ok(Self(CORRECT))
+    }
+}
+
+#[test]
+fn a_partly_tested_property_fails_the_check_of_a_bound_unless_it_is_accepted() {
+    let report = catch_unwind(testing::check_bounds::<Temporals>).unwrap_err().downcast::<String>().unwrap();
+    assert!(report.contains("is incomplete: the model's boundary leaves `eventually` only partly tested"), "{report}");
+    assert!(report.contains(r#"add `.accept(["partly-tested:eventually"])`"#), "{report}");
+
+    Checks::new().accept(["partly-tested:eventually"]).check_bounds::<Temporals>();
 }
