@@ -2,6 +2,7 @@
 //!
 //! Handshakes, peers, operators and clients each have their own limit, so that no kind of connection can keep another out.
 
+use super::admission::Credentials;
 use super::handle::{Adapter, COMMAND_BYTES, Gate, Route};
 use super::host::{Listener, Stream};
 use super::pool::{Pool, Slot, Warnings};
@@ -98,9 +99,11 @@ async fn greet<S: Service>(
             }
             shared.check_incarnation(peer.from, peer.incarnation).map_err(invalid)?;
             let has_roles = credentials.has_roles;
+            // A node that is being prepared has no credentials yet, and must not count as one without roles.
+            let states_roles = version >= ROLES_VERSION && *credentials != Credentials::default();
             shared.admission.admit(peer.from, *credentials).await?;
             shared.check_not_running(peer.from).map_err(invalid)?;
-            if version >= ROLES_VERSION {
+            if states_roles {
                 let members = 1 + shared.peers.lock().len();
                 shared.admission.compare_roles(peer.from, has_roles, members).await?;
             }

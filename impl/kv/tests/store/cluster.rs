@@ -6,9 +6,10 @@ use proofmark_impl::kv::{self, Client, ClientOptions, Protocol, ServeError, Serv
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_test_support::{reserve_address, reserve_ports};
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 pub(crate) struct Cluster {
     pub(crate) nodes: BTreeMap<u16, Node>,
@@ -19,7 +20,7 @@ pub(crate) struct Cluster {
 pub(crate) struct Node {
     pub(crate) options: ServeOptions,
     pub(crate) disk: Arc<SimulatedDisk>,
-    stop: Option<oneshot::Sender<()>>,
+    stop: Option<watch::Sender<()>>,
     ended: oneshot::Receiver<Result<(), ServeError>>,
 }
 
@@ -65,7 +66,7 @@ impl Cluster {
 impl Node {
     /// Starts a node, after preparing its disk if that has no data.
     pub(crate) fn start(mut options: ServeOptions, disk: SimulatedDisk) -> Self {
-        let ((stop, stopped), (end, ended), disk) = (oneshot::channel(), oneshot::channel(), Arc::new(disk));
+        let ((stop, stopped), (end, ended), disk) = (watch::channel(()), oneshot::channel(), Arc::new(disk));
         options.wal.file_system = disk.clone();
         let settings = options.clone();
         let run = async move {
@@ -73,7 +74,15 @@ impl Node {
                 Ok(_) | Err(ServeError::Storage(drive::Error::HasData { .. })) => {}
                 Err(error) => return Err(error),
             }
-            kv::serve(settings, async { drop(stopped.await) }).await
+            // A process that another test is starting holds a copy of the earlier listener until it runs its program.
+            loop {
+                let mut stopped = stopped.clone();
+                match kv::serve(settings.clone(), async move { _ = stopped.changed().await }).await {
+                    Err(ServeError::Listen(_, error)) if error.kind() == ErrorKind::AddrInUse => eprintln!("{error}"),
+                    result => return result,
+                }
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
         };
         std::thread::spawn(move || {
             let result = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(run);

@@ -2,6 +2,7 @@
 
 use crate::cluster::{Cluster, Node, address, assert_has, wait_until, without_attempt_timeout};
 use crate::process::Shell;
+use proofmark_core::NodeId;
 use proofmark_impl::drive::{ClusterId, Hello, Refusal};
 use proofmark_impl::kv::{Client, ClientError, ClientOptions, Protocol};
 use proofmark_impl::wal::testing::SimulatedDisk;
@@ -65,7 +66,13 @@ async fn two_clusters_with_the_same_id_are_told_apart() {
     let client = Client::new([&addresses[0]], options);
     wait_until(async || client.put("key", "").await.is_ok()).await;
     first.node(1).stop().await;
-    *first.node(1) = Node::start(first.nodes[&1].options.clone(), SimulatedDisk::new(1));
+    let options = first.nodes[&1].options.clone();
+    let mut before_election = options.clone();
+    before_election.network.addresses.insert(NodeId(2), address());
+    *first.node(1) = Node::start(before_election, SimulatedDisk::new(1));
+    wait_until(async || client.status().await.unwrap_err().to_string().contains("has no data yet")).await;
+    first.node(1).stop().await;
+    *first.node(1) = Node::start(options, SimulatedDisk::new(2));
     await_incarnation(&addresses[0]).await;
     wait_until(async || client.get("key").await.unwrap_err().to_string().contains("another cluster with the same ID"))
         .await;

@@ -65,6 +65,23 @@ async fn a_lone_founder_that_is_prepared_again_stops_when_a_later_member_connect
 }
 
 #[tokio::test]
+async fn a_peer_keeps_a_node_from_being_prepared_again_before_the_first_commit() {
+    let addresses = [address(), address(), address()];
+    let shell = Shell::new(&addresses);
+    let peers = format!("1={},2={},3={}", addresses[0], addresses[1], addresses[2]);
+    // No election begins, so no status shows that node 2 has started.
+    let serve = |id| format!("serve --id {id} --peers {peers} --election-timeout 60s --probe-period 0s");
+    let [_first, mut second] = [1, 2].map(|id| shell.start(&serve(id)));
+    second.prints(": connected").await;
+    second.stop(Signal::KILL).await;
+
+    let refusal = shell.run(&format!("{} --init --data-dir again", serve(2)), 2).await;
+    assert_has(&refusal, "node 1 knows node 2 with another data directory");
+    assert!(!shell.directory.path().join("again").exists());
+    shell.run(&format!("{} --init", serve(3)), 0).await;
+}
+
+#[tokio::test]
 async fn a_guessed_path_founds_no_cluster() {
     let (shell, at) = (Shell::new(&[]), address());
     let init = format!("serve --id 1 --peers 1={at} --init");

@@ -217,8 +217,14 @@ impl Router {
         if *state.cluster.get_or_insert(welcome.cluster) != welcome.cluster {
             return Err("the node belongs to another cluster".to_owned());
         }
-        if welcome.incarnation.is_some_and(|incarnation| *state.incarnation.get_or_insert(incarnation) != incarnation) {
-            return Err("the node belongs to another cluster with the same ID".to_owned());
+        match (state.incarnation, welcome.incarnation) {
+            (None, named) => state.incarnation = named,
+            (Some(known), Some(named)) if known != named => {
+                return Err("the node belongs to another cluster with the same ID".to_owned());
+            }
+            // It may be about to found another cluster, and the connection would outlast that.
+            (Some(_), None) if welcome.version >= 5 => return Err("the node has no data yet".to_owned()),
+            (Some(_), _) => {}
         }
         state.protocol = Some(welcome.protocol.clone());
         // A node with an old list must not make the client forget the new members, so addresses are only added.

@@ -2,13 +2,14 @@
 
 use super::remembered::Remembered;
 use super::{Boxed, ServeError, ServeOptions, Start, restore, sharded, shards_in};
-use crate::drive::{Identity, RoleUse, SideValue, Storage, Welcome, host};
+use crate::drive::{Hello, Identity, Peer, RoleUse, SideValue, Storage, Welcome, host};
 use crate::kv::client::{probe, statuses};
 use crate::kv::{Backup, ClientOptions, Consensus, Role};
 use crate::wal::SideFile;
-use proofmark_core::Part;
+use proofmark_core::{NodeId, Part};
 use std::collections::BTreeMap;
 use std::io;
+use tokio::time::timeout;
 
 /// Prepares the data directory of a new node as [`ServeOptions::start`] says, and returns the node's identity.
 ///
@@ -81,7 +82,7 @@ impl ServeOptions {
         peers.remove(&id);
         let options = ClientOptions { tls: self.network.tls.clone(), ..ClientOptions::default() };
         let handshakes = probe(peers.values(), &options, options.attempt_timeout);
-        let answers = statuses(peers, &options, Some(self.cluster())).await;
+        let answers = statuses(peers.clone(), &options, Some(self.cluster())).await;
         let welcomes: Vec<_> = handshakes.join_all().await.into_iter().flatten().collect();
         if let Start::Join(cluster) = self.start {
             let mut of_cluster = welcomes.iter().filter(|(_, welcome)| welcome.cluster == cluster);
@@ -101,6 +102,24 @@ impl ServeOptions {
                  member and add one with a new ID",
                 self.directory.display()
             ));
+        }
+        peers.retain(|peer, _| answers[peer].is_ok());
+        self.check_unknown_to(peers, &options).await
+    }
+
+    /// Fails if a peer of the same cluster would refuse the new directory. It knows the node's earlier one from their
+    /// first handshake, and so before its status shows that the node has started.
+    async fn check_unknown_to(&self, peers: BTreeMap<NodeId, String>, options: &ClientOptions) -> Result<(), String> {
+        for (to, address) in peers {
+            let own = self.network.addresses[&self.id].clone();
+            let peer = Peer { from: self.id, to, address: own, incarnation: None };
+            let hello = Hello::new(Some(self.cluster()), Some(peer)).with_protocol(&self.protocol_name());
+            let answer = timeout(options.attempt_timeout, hello.probe(&address, options.tls.as_ref())).await;
+            if let Ok(Err(error)) = answer
+                && error.kind() == io::ErrorKind::PermissionDenied
+            {
+                return Err(format!("node {to} would refuse this node: {error}"));
+            }
         }
         Ok(())
     }
