@@ -101,6 +101,7 @@ const RULE: &[Row] = &[
     Row {
         name: "proofmark-faults",
         ours: &[
+            "proofmark-child",
             "proofmark-disk",
             "proofmark-history",
             "proofmark-input",

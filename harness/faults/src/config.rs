@@ -8,6 +8,7 @@ use crate::Error;
 use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
+use proofmark_child::internal::gaps::{Accepted, Spelling};
 use proofmark_disk::{Durability, Settings};
 use proofmark_input::excerpt::Wrong;
 use proofmark_input::names::InputError;
@@ -48,6 +49,7 @@ pub struct Test {
     pub(crate) recovery: Duration,
     pub(crate) quiet: Duration,
     pub(crate) accepts_left_out: bool,
+    pub(crate) accepted: Accepted,
     /// The model of the nodes' traces, and the file of each node.
     pub(crate) trace: Option<(String, Template)>,
 }
@@ -172,6 +174,11 @@ impl Test {
         self.accepts_left_out = true;
     }
 
+    /// Accepts gaps by the names that reports print, as `--accept` does.
+    pub fn accept<'a>(&mut self, names: impl IntoIterator<Item = &'a str>) {
+        self.accepted.extend(names);
+    }
+
     pub(crate) fn asks_for_faults(&self) -> bool {
         self.fixed_plan.as_ref().map_or(!self.nemesis.kinds.is_empty(), |plan| !plan.faults.is_empty())
     }
@@ -279,6 +286,7 @@ impl Test {
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
             accepts_left_out: false,
+            accepted: Accepted::new(Spelling::Flag),
             trace: root.read("trace", trace)?,
         };
         test.nemesis.kinds = test.default_kinds();

@@ -16,6 +16,7 @@ mod cluster;
 mod config;
 #[cfg(unix)]
 mod error;
+mod gaps;
 mod helper;
 #[cfg(unix)]
 mod machine;
@@ -58,6 +59,7 @@ pub mod internal {
     pub use crate::campaign::search::{Campaign, Event};
     pub use crate::campaign::shrink::shrink;
     pub use crate::campaign::summary::Summary;
+    pub use crate::gaps::KINDS;
     pub use proofmark_scenario::saved::quote;
 }
 

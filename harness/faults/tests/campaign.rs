@@ -15,6 +15,7 @@ use tempfile::NamedTempFile;
 /// Gives the runs these flaws in the order of their starts, and all further runs the last.
 struct Script {
     flaws: &'static [&'static str],
+    accepted: &'static [&'static str],
     /// The first two runs wait for each other.
     meeting: Barrier,
     running: AtomicUsize,
@@ -46,17 +47,18 @@ fn a_late_recovery_is_followed_by_the_final_reads() {
 }
 
 #[test]
-fn a_failure_that_load_may_explain_counts_only_if_it_repeats_alone() {
+fn a_violation_that_does_not_repeat_alone_makes_the_campaign_incomplete() {
     needs_python!();
-    let script = Script::new(&[SLOW, "none"]);
-    assert_eq!(script.events(|_| {}), ["ok", "ok", "ok", "set aside: incomplete", "ok"]);
+    let script = Script { accepted: &["unconfirmed-violation:exit"], ..Script::new(&[SLOW, "none"]) };
+    let incomplete = "incomplete: If this is intended, add `--accept unconfirmed-violation:recovery`.";
+    assert_eq!(script.events(|_| {}), ["ok", "ok", "ok", incomplete, "ok"]);
     assert_eq!(*script.others.lock().unwrap(), [0, 1, 0, 0, 0]);
 }
 
 #[test]
 fn a_failure_that_repeats_alone_is_reported_once() {
     needs_python!();
-    let script = Script::new(&[SLOW]);
+    let script = Script { accepted: &["unconfirmed-violation"], ..Script::new(&[SLOW]) };
     assert_eq!(script.events(|_| {}), ["recovery"]);
     assert_eq!(*script.others.lock().unwrap(), [0, 1, 0]);
 }
@@ -69,12 +71,13 @@ fn a_failed_start_is_repeated_alone() {
 }
 
 #[test]
-fn an_unconfirmed_failure_that_recurs_makes_the_campaign_incomplete() {
+fn an_unconfirmed_violation_that_is_accepted_is_set_aside_however_often_it_occurs() {
     needs_python!();
-    let script = Script::new(&[SLOW, SLOW, "none", "none", "none", SLOW, "none"]);
+    let flaws = &[SLOW, SLOW, "none", "none", "none", SLOW, "none"];
+    let script = Script { accepted: &["unconfirmed-violation:recovery"], ..Script::new(flaws) };
     let mut events = script.events(|campaign| campaign.max_runs = Some(4));
     events.retain(|event| event != "ok");
-    assert_eq!(events, ["set aside: incomplete", "set aside: incomplete", "incomplete"]);
+    assert_eq!(events, ["set aside: incomplete"; 3]);
 }
 
 #[test]
@@ -123,13 +126,15 @@ fn candidates_are_tried_side_by_side() {
 
 impl Script {
     fn new(flaws: &'static [&'static str]) -> Self {
-        Self { flaws, meeting: Barrier::new(2), running: AtomicUsize::new(0), others: Mutex::default() }
+        Self { flaws, accepted: &[], meeting: Barrier::new(2), running: AtomicUsize::new(0), others: Mutex::default() }
     }
 
     /// Runs a campaign, by default of two runs at once, and returns a phrase for each event.
     fn events(&self, change: impl FnOnce(&mut Campaign<'_>)) -> Vec<String> {
+        let mut accepting = test(self.flaws[0]);
+        accepting.accept(self.accepted.iter().copied());
         let mut campaign = Campaign {
-            test: &test(self.flaws[0]),
+            test: &accepting,
             plan: Some(plan()),
             first_seed: 0,
             max_runs: Some(2),
@@ -139,7 +144,6 @@ impl Script {
         };
         change(&mut campaign);
 
-        let outcome = |run: Run| run.report.rule().unwrap_or(run.report.verdict().name()).to_owned();
         let mut events = Vec::new();
         let Ok(_) = campaign.run(self, |event| {
             events.push(match event {
@@ -195,6 +199,15 @@ impl Watch for Load<'_> {
         // The campaign is not asked, so that the server has enough time on a busy machine too.
         SecondChance::Pending
     }
+}
+
+/// Returns the broken rule or the verdict, with the line that accepts the run's gaps if it has any.
+#[expect(clippy::needless_pass_by_value, reason = "it maps results")]
+fn outcome(run: Run) -> String {
+    let word = run.report.rule().unwrap_or(run.report.verdict().name());
+    let text = run.report.to_string();
+    let acceptance = text.lines().find(|line| line.contains("--accept"));
+    acceptance.map_or(word.to_owned(), |line| format!("{word}: {}", line.trim()))
 }
 
 fn run_slowly(flaw: &str, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {

@@ -1,6 +1,7 @@
 //! The file of a test, and the errors for its mistakes.
 
 use proofmark_faults::Test;
+use proofmark_faults::internal::KINDS;
 use proofmark_scenario::{FaultKind, Plan, Rng};
 use std::collections::BTreeSet;
 use std::fs;
@@ -177,4 +178,15 @@ fn the_complete_files_of_the_manual_are_accepted() {
         let text = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
         assert!(!parse(text).unwrap().plan(1).faults.is_empty());
     }
+}
+
+#[test]
+fn the_manual_lists_each_kind_of_gap_with_its_verdict() {
+    let (_, section) = include_str!("../../../docs/reference/verdicts.md").split_once("## Gaps").unwrap();
+    let rows = section.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with("| `"));
+    let rows: Vec<Vec<_>> =
+        rows.map(|row| row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect()).collect();
+    let own = rows.iter().filter(|cells| cells[2].contains("faults"));
+    let listed: BTreeSet<_> = own.map(|cells| (cells[1].split(':').next().unwrap(), cells[3])).collect();
+    assert_eq!(listed, KINDS.iter().map(|kind| (kind.name, kind.verdict.name())).collect());
 }

@@ -1,5 +1,6 @@
 //! `faults`: runs a cluster of real processes under faults, and checks what its clients saw.
 
+use super::args::Gaps;
 use super::output::{BAD, DOUBT, GOOD, note, plain, plain_lines};
 use super::session::Session;
 use super::trace::MOST_STATES;
@@ -61,6 +62,8 @@ pub(super) struct Faults {
     /// Accept a run without the kinds of fault that this machine cannot inject, instead of calling it incomplete
     #[arg(long = "allow-missing-faults")]
     allows_missing: bool,
+    #[command(flatten)]
+    gaps: Gaps,
 }
 
 /// Runs the plans of a test, shows their progress, and ends them at Ctrl-C.
@@ -98,6 +101,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     if args.allows_missing {
         test.allow_missing_faults();
     }
+    test.accept(args.gaps.accepted().names());
     let saved = args.plan.as_deref().map(|path| test.read_plan(path)).transpose()?;
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
@@ -285,6 +289,7 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
     let mut words = vec![program.to_owned(), "faults".to_owned(), args.file.display().to_string()];
     words.extend(args.set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
     words.extend(args.allows_missing.then(|| "--allow-missing-faults".to_owned()));
+    words.extend(args.gaps.accepted().names().flat_map(|name| ["--accept", name]).map(str::to_owned));
     if let Some(plan) = directory.map(|directory| directory.join("plan.json")).or_else(|| args.plan.clone()) {
         words.extend(["--plan".to_owned(), plan.display().to_string()]);
         words.extend(["--runs".to_owned(), args.runs.unwrap_or(1).max(REPEATS).to_string()]);

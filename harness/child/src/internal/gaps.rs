@@ -107,6 +107,11 @@ impl Accepted {
         self.names.extend(names.into_iter().map(str::to_owned));
     }
 
+    /// Returns the accepted names.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().map(String::as_str)
+    }
+
     /// Requires that all these gaps are accepted. Returns a line about each, for the result of the test.
     ///
     /// # Errors

@@ -4,9 +4,12 @@ use super::budget::Budget;
 use super::pool::{Executor, Finished, Job, Jobs, Pool};
 use super::summary::Summary;
 use super::triage::{KnownFailures, leave_undecided};
+use crate::gaps::UNCONFIRMED_VIOLATION;
+use crate::verdict::Finding;
 use crate::{Error, Run, Test, Verdict};
+use proofmark_child::internal::gaps::Gap;
 use proofmark_scenario::Plan;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -68,6 +71,8 @@ struct Search<'scope, 'env> {
     repeated: Option<Finished>,
     /// Number of repetitions that have not confirmed each rule.
     misses: BTreeMap<String, u32>,
+    /// The gaps of unconfirmed violations that have been reported.
+    unconfirmed: BTreeSet<String>,
     known: KnownFailures,
     /// The verdicts that have been reported.
     verdicts: Vec<Verdict>,
@@ -127,6 +132,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             suspects: VecDeque::new(),
             repeated: None,
             misses: BTreeMap::new(),
+            unconfirmed: BTreeSet::new(),
             known: KnownFailures::default(),
             verdicts: Vec::new(),
             held: None,
@@ -306,14 +312,30 @@ impl<'scope, 'env> Search<'scope, 'env> {
             return;
         }
 
-        let has_recurred = *misses > REPETITIONS;
         for suspect in self.take_suspects(&rule) {
-            let facts = format!("{}, but {REPETITIONS} isolated repetitions did not.", suspicion(&suspect));
-            if has_recurred {
-                self.leave_open(suspect, format!("{facts} That has happened before, so try fewer jobs."));
-            } else {
-                self.set_aside(suspect, format!("{facts} Load or rare timing may explain that."));
+            let reason = format!("{}, but {REPETITIONS} isolated repetitions did not.", suspicion(&suspect));
+            self.leave_unconfirmed(suspect, reason);
+        }
+    }
+
+    /// Reports a suspect that has broken a rule. It makes the campaign *incomplete*, unless the test accepts that.
+    fn leave_unconfirmed(&mut self, mut suspect: Finished, reason: String) {
+        let Ok(Run { report, .. }) = &mut suspect.result else { return self.set_aside(suspect, reason) };
+        let rules: BTreeSet<_> = report.findings.iter().filter_map(Finding::rule).collect();
+        let gap = |rule| UNCONFIRMED_VIOLATION.gap_of(rule, format!("the violation of `{rule}` is not confirmed"));
+        let gaps: Vec<_> = rules.into_iter().map(gap).collect();
+
+        // Overload fails many runs at once, and one report of each gap is enough.
+        let is_news = !self.is_over && gaps.iter().any(|gap| !self.unconfirmed.contains(&gap.name()));
+        match self.campaign.test.accepted.check(&gaps) {
+            Err(refusal) if is_news => {
+                self.unconfirmed.extend(gaps.iter().map(Gap::name));
+                leave_undecided(report, &reason);
+                // The reason takes the place of the refusal's first line.
+                report.findings[0].sentences.extend(refusal.text.lines().skip(1).map(str::to_owned));
+                self.judge(suspect);
             }
+            _ => self.set_aside(suspect, reason),
         }
     }
 
@@ -374,7 +396,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             let has_anomaly = record.checked.iter().any(|checked| !checked.anomalies.is_empty());
             let is_stuck = record.is_interrupted && self.budget.is_overdue(record);
             // A run that ends while its final reads lack updates, or during its second chance, is truncated.
-            run.report.rule().is_some() || has_anomaly || is_stuck || record.truncated.is_some()
+            has_anomaly || is_stuck || record.truncated.is_some()
         };
         let is_news = !self.is_over && !self.verdicts.contains(&Verdict::Incomplete);
         match &mut finished.result {
@@ -409,7 +431,11 @@ impl<'scope, 'env> Search<'scope, 'env> {
     fn finish(&mut self) {
         while let Some(suspect) = self.suspects.pop_front() {
             let reason = format!("{}, and the campaign ended before it was repeated alone.", suspicion(&suspect));
-            self.leave_open(suspect, reason);
+            if suspect.rule().is_some() {
+                self.leave_unconfirmed(suspect, reason);
+            } else {
+                self.leave_open(suspect, reason);
+            }
         }
         self.release_held(true);
         self.summary.time = self.started.elapsed();
@@ -425,6 +451,6 @@ fn suspicion(suspect: &Finished) -> String {
     format!("With {} clusters running, {} {what}", suspect.clusters, suspect.job.label)
 }
 
-/// Number of runs alone that clear a broken rule. A real failure may need timing that few runs have.
+/// Number of runs alone that try to confirm a broken rule. A real failure may need timing that few runs have.
 const REPETITIONS: u32 = 3;
 const STATUS_INTERVAL: Duration = Duration::from_secs(15);

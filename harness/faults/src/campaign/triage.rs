@@ -56,8 +56,8 @@ impl Finished {
 pub(super) fn depends_on_load(report: &Report) -> bool {
     let record = &report.record;
     match report.verdict() {
-        Verdict::NotRecovered if record.has_stalled_alone => false,
-        Verdict::NotRecovered => report.findings.iter().all(|finding| finding.verdict != Verdict::Diverged),
+        _ if report.findings.iter().any(|finding| finding.verdict == Verdict::Diverged) => false,
+        Verdict::NotRecovered => !record.has_stalled_alone,
         Verdict::Incomplete => record.is_starved || report.progress.starved.is_some(),
         Verdict::Vacuous => !record.bypasses_links && !record.bypasses_disks,
         // The kernel kills processes when memory runs out.
