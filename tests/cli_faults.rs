@@ -71,6 +71,8 @@ fn without_namespaces_the_faults_that_are_left_out_are_named() {
     let wrapper = ["unshare", "-Ur", "sh", "-c", r#"echo 0 > /proc/sys/user/max_user_namespaces && exec "$@""#, "sh"];
     let wrapper = if succeeds(&["unshare", "-Ur", "true"]) { &wrapper[..] } else { &[] };
     assert_eq!(result(&mut faults(wrapper, here.path()), 20)["verdict"], "incomplete");
+    let json = result(faults(wrapper, here.path()).args(["--accept", "missing-fault:partition"]), 0);
+    assert!(json["repeat"].as_str().unwrap().contains(" --accept missing-fault:partition "), "{json}");
     let json = result(faults(wrapper, here.path()).arg("--allow-missing-faults"), 0);
     assert_eq!(json["faults"].as_array().unwrap().len(), 1);
     let note = json["notes"][0].as_str().unwrap();

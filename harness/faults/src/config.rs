@@ -5,6 +5,7 @@ mod item;
 mod single;
 
 use crate::Error;
+use crate::gaps::MISSING_FAULT;
 use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
 use item::{Item, Table};
@@ -48,7 +49,6 @@ pub struct Test {
     pub(crate) most_damaged: usize,
     pub(crate) recovery: Duration,
     pub(crate) quiet: Duration,
-    pub(crate) accepts_left_out: bool,
     pub(crate) accepted: Accepted,
     /// The model of the nodes' traces, and the file of each node.
     pub(crate) trace: Option<(String, Template)>,
@@ -171,7 +171,7 @@ impl Test {
 
     /// Lets a run be *ok* although this machine cannot inject some kinds of fault. By default it is *incomplete*.
     pub fn allow_missing_faults(&mut self) {
-        self.accepts_left_out = true;
+        self.accept([MISSING_FAULT.name]);
     }
 
     /// Accepts gaps by the names that reports print, as `--accept` does.
@@ -285,7 +285,6 @@ impl Test {
             most_damaged: MOST_NODES,
             recovery: Duration::from_mins(1),
             quiet: Duration::from_secs(1),
-            accepts_left_out: false,
             accepted: Accepted::new(Spelling::Flag),
             trace: root.read("trace", trace)?,
         };

@@ -4,4 +4,12 @@
 proofmark_child::gap_kinds! {
     UNCONFIRMED_VIOLATION = "unconfirmed-violation", Incomplete,
         "Load may explain that, and so may a bug that needs rare timing. Use fewer jobs, and repeat the plan.";
+    MISSING_FAULT = "missing-fault", Incomplete,
+        "Use a machine that can inject these faults, or accept all that are missing with --allow-missing-faults.";
+    OUTSIDE_DATA = "outside-data", Incomplete,
+        "Disk faults reach only the files in {dir}. Have the nodes keep all their data there.";
+    UNRELIABLE_TRACING = "unreliable-tracing", Incomplete,
+        "Configure the nodes so that they avoid this.";
+    UNUSED_DIRECTORY = "unused-directory", Vacuous,
+        "If the nodes store any data, have them keep it in {dir}.";
 }

@@ -54,6 +54,8 @@ pub(crate) struct Parts {
 pub(crate) struct Remarks {
     /// The first thing that the node did and that could not be followed.
     pub(crate) unfollowed: Option<String>,
+    /// The first file outside its directory that the node has synced.
+    pub(crate) synced_elsewhere: Option<PathBuf>,
     /// The system calls that were answered with `ENOSYS`.
     pub(crate) refused: BTreeSet<&'static str>,
     pub(crate) has_written: bool,

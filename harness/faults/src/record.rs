@@ -1,5 +1,6 @@
 //! The plain data of a finished run. All times count from one instant, as do those of the history and the logs.
 
+use proofmark_child::internal::gaps::{Accepted, Gap};
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of};
 use proofmark_scenario::{Fault, FaultKind};
@@ -39,10 +40,9 @@ pub(crate) struct Record {
     /// Whether the test or the plan asks for any fault.
     pub(crate) expects_faults: bool,
     pub(crate) left_out: Vec<LeftOut>,
-    /// Whether the user accepts a run without them.
-    pub(crate) accepts_left_out: bool,
-    /// A sentence for each node that has done something that its machine could not follow.
-    pub(crate) unfollowed: Vec<String>,
+    pub(crate) accepted: Accepted,
+    /// The gaps for what the nodes have done that their machines could not follow.
+    pub(crate) unfollowed: Vec<Gap>,
     /// Whether the plan separates nodes, but no node ever reached another through the test's links.
     pub(crate) bypasses_links: bool,
     /// Whether the plan has disk faults, but no node ever wrote to a file in its directory.

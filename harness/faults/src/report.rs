@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use crate::gaps::MISSING_FAULT;
 use crate::page;
 use crate::progress::Progress;
 use crate::record::{InjectedFault, Record};
@@ -159,7 +160,11 @@ impl Report {
         let idle = idle.iter().map(|kind| format!("No `{kind}` had an effect."));
         let given = notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned();
         let is_unchecked = self.record.progress.is_some() && self.progress.judged == 0;
+        // A note of the run already names the faults that are left out, with the reason.
+        let mut gaps = verdict::gaps_of(&self.record);
+        gaps.retain(|gap| gap.kind() != MISSING_FAULT && self.record.accepted.includes(gap));
         given
+            .chain(self.record.accepted.check(&gaps).unwrap_or_default())
             .chain(idle)
             .chain(self.wasted_faults())
             .chain(is_unchecked.then(|| NO_PROGRESS_CHECK.to_owned()))

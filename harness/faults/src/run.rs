@@ -440,7 +440,7 @@ impl Runner<'_> {
 
     /// Returns a record of the operations and the faults, without a check of the history and without an ending.
     fn plain_record(&self, history: RecordedHistory, faults: Vec<InjectedFault>, now: Duration) -> Record {
-        let Test { name, workload, nemesis, accepts_left_out, .. } = self.test;
+        let Test { name, workload, nemesis, accepted, .. } = self.test;
         Record {
             name: name.clone(),
             workload: workload.name().to_owned(),
@@ -459,7 +459,7 @@ impl Runner<'_> {
             faults_end: self.faults_end.unwrap_or(now),
             expects_faults: true,
             left_out: Vec::new(),
-            accepts_left_out: *accepts_left_out,
+            accepted: accepted.clone(),
             unfollowed: Vec::new(),
             bypasses_links: self.bypasses_links,
             bypasses_disks: false,

@@ -8,8 +8,10 @@ pub(crate) use exit::explain_exit;
 #[cfg(unix)]
 pub(crate) use prefix::allow_prefix;
 
+use crate::gaps::{MISSING_FAULT, UNUSED_DIRECTORY};
 use crate::progress::Progress;
 use crate::record::{Death, InjectedFault, Record};
+use proofmark_child::internal::gaps::{self, Gap, Refusal};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
@@ -58,6 +60,13 @@ impl Verdict {
             Self::Incomplete => 20,
             Self::Vacuous => 21,
             Self::Ok => 0,
+        }
+    }
+
+    pub(crate) fn of_refusal(refusal: &Refusal) -> Self {
+        match refusal.verdict {
+            gaps::Verdict::Incomplete => Self::Incomplete,
+            gaps::Verdict::Vacuous => Self::Vacuous,
         }
     }
 }
@@ -131,6 +140,15 @@ impl Finding {
         Self { origin, ..Self::broken(Verdict::Violated, failure, Some(*at)) }
     }
 
+    fn of_refusal(record: &Record, refusal: &Refusal) -> Self {
+        let mut sentences: Vec<_> = refusal.text.lines().map(str::to_owned).collect();
+        // The line that accepts the gaps stays the last.
+        let acceptance = sentences.pop();
+        sentences.extend(record.left_out.iter().map(|group| group.remedy.to_owned()));
+        sentences.extend(acceptance);
+        Self { sentences, ..Self::new(Verdict::of_refusal(refusal), "") }
+    }
+
     pub(crate) fn of_trace(record: &Record, validity: Validity, explanation: &str) -> Option<Self> {
         let finding = match validity {
             Validity::Valid => return None,
@@ -166,12 +184,9 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
     }
     findings.extend(progress.starved.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
-    if !record.left_out.is_empty() && !record.accepts_left_out {
-        let remedies = record.left_out.iter().map(|group| group.remedy).collect::<Vec<_>>().join(" ");
-        let text = format!("The run lacks faults that the test asks for. {remedies} {ALLOW_MISSING}");
-        findings.push(Finding::new(Verdict::Incomplete, text));
+    if let Err(refusal) = record.accepted.check(&gaps_of(record)) {
+        findings.push(Finding::of_refusal(record, &refusal));
     }
-    findings.extend(record.unfollowed.iter().map(|sentence| Finding::new(Verdict::Incomplete, sentence)));
     if let Some(sentence) = &record.truncated {
         findings.push(Finding::new(Verdict::Incomplete, sentence));
     }
@@ -185,6 +200,17 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
     }
     findings.sort_by_key(|finding| finding.verdict);
     findings
+}
+
+/// Returns the gaps of one run, accepted or not.
+pub(crate) fn gaps_of(record: &Record) -> Vec<Gap> {
+    let missing = |kind| MISSING_FAULT.gap_of(kind, format!("the run lacks the fault `{kind}`"));
+    let mut gaps: Vec<_> = record.kinds_left_out().into_iter().map(missing).collect();
+    gaps.extend(record.unfollowed.iter().cloned());
+    if record.bypasses_disks && !record.is_interrupted && !record.has_early_anomaly {
+        gaps.push(UNUSED_DIRECTORY.gap("no node wrote to a file in its directory, so the disk faults tested nothing"));
+    }
+    gaps
 }
 
 /// Returns the reason why the history shows too little. A low share of successes is none: most `acquire` are refused.
@@ -221,9 +247,6 @@ fn idle_faults(record: &Record) -> Option<String> {
     } else if record.bypasses_links {
         "No node reached another through the test's links, so no fault separated them. If the nodes tell each other \
          their addresses, use UDP or never talk to each other, set `network = \"namespaces\"`."
-    } else if record.bypasses_disks {
-        "No node wrote to a file in its directory, so the disk faults tested nothing. Have the nodes keep \
-         their data in {dir}."
     } else if record.has_only_unfinished_restarts {
         "No restarted node became ready during the faults, so no fault hit a recovered node. Check `ready` in \
          [nodes], or give the nodes more time: raise `timeout` in [faults], or the gaps of a written plan."
@@ -285,7 +308,6 @@ pub(crate) fn seconds(time: Duration) -> String {
 }
 
 pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
-const ALLOW_MISSING: &str = "To accept the run as it is, use --allow-missing-faults.";
 const STOPPED_BY_COMMAND: &str = "If your own fault is meant to stop the node, make its command `stop` in [nodes] \
     instead, and ask for the kind `graceful-stop`.";
 pub(crate) const BUSY: &str = "Repeat the run on a machine that is less busy.";

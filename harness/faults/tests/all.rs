@@ -25,6 +25,8 @@ mod campaign;
 mod cluster;
 #[cfg(unix)]
 mod config;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod defaults;
 #[cfg(unix)]
 mod examples;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -118,14 +118,15 @@ fn graceful_stops_and_upgrades_must_be_asked_for() {
 }
 
 #[test]
-fn faults_of_disks_and_clocks_must_be_asked_for() {
+fn of_the_faults_of_disks_and_clocks_only_the_crash_is_a_default() {
     let has = |text: &str| {
         let faults = parse(text).unwrap().plan(1).faults;
         let kinds = [FaultKind::Crash, FaultKind::WallClockJump, FaultKind::Corruption];
         kinds.map(|kind| faults.iter().any(|fault| fault.kind == kind))
     };
     let all = FILE.replace("[faults]", "[faults]\nkinds = 'all'");
-    assert_eq!(has(FILE), [false; 3]);
+    assert_eq!(has(FILE), [true, false, false]);
+    assert_eq!(has(&FILE.replace("[faults]", "[faults]\nkinds = ['kill']")), [false; 3]);
     assert_eq!(has(&all), [true, true, false]);
     assert_eq!(has(&all.replace("count = 1", "count = 3")), [true; 3]);
 }

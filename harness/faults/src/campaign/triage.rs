@@ -1,7 +1,7 @@
 //! Sorts the failures of a campaign: those that load may explain, and those that it has seen before.
 
 use super::pool::Finished;
-use crate::verdict::Finding;
+use crate::verdict::{Finding, gaps_of};
 use crate::{Report, Run, Verdict};
 use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
 use proofmark_scenario::run::Rule;
@@ -59,7 +59,7 @@ pub(super) fn depends_on_load(report: &Report) -> bool {
         _ if report.findings.iter().any(|finding| finding.verdict == Verdict::Diverged) => false,
         Verdict::NotRecovered => !record.has_stalled_alone,
         Verdict::Incomplete => record.is_starved || report.progress.starved.is_some(),
-        Verdict::Vacuous => !record.bypasses_links && !record.bypasses_disks,
+        Verdict::Vacuous => !record.bypasses_links && record.accepted.check(&gaps_of(record)).is_ok(),
         // The kernel kills processes when memory runs out.
         _ => report.rule() == Some("exit") && record.deaths.iter().all(|death| death.status.contains("SIGKILL")),
     }

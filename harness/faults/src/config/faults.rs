@@ -17,6 +17,7 @@ impl Test {
         let mut kinds = USUAL_KINDS.to_vec();
         kinds.extend(self.nodes.each.iter().any(|node| node.stop.is_some()).then_some(FaultKind::GracefulStop));
         kinds.extend(self.has_upgrade().then_some(FaultKind::Upgrade));
+        kinds.push(FaultKind::Crash);
         kinds
     }
 
@@ -146,7 +147,7 @@ const KEYS: &[&str] = &[
     "atomic_sectors",
     "most_damaged",
 ];
-/// The kinds that a file need not ask for.
+/// The kinds that every test has by default, and that need no tracer.
 const USUAL_KINDS: [FaultKind; 7] = [
     FaultKind::Kill,
     FaultKind::Pause,

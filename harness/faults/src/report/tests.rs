@@ -3,6 +3,7 @@
 use super::Report;
 use crate::Verdict;
 use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record};
+use proofmark_child::internal::gaps::{Accepted, Spelling};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
 use proofmark_scenario::run::{Coverage, Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
@@ -41,7 +42,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         faults_end: Duration::from_millis(200),
         expects_faults: true,
         unfollowed: Vec::new(),
-        accepts_left_out: false,
+        accepted: Accepted::new(Spelling::Flag),
         left_out: Vec::new(),
         bypasses_links: false,
         bypasses_disks: false,
@@ -88,7 +89,6 @@ fn the_worst_finding_is_the_verdict() {
     assert_eq!(exit_code(|it| it.unrecovered = Some(stall(true))), 13);
     assert_eq!(exit_code(|it| it.bypasses_disks = true), 21);
     assert_eq!(exit_code(|it| it.left_out = no_resets()), 20);
-    assert_eq!(exit_code(|it| (it.left_out, it.accepts_left_out) = (no_resets(), true)), 0);
     assert_eq!(exit_code(|it| it.truncated = Some(String::new())), 20);
     assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::undecided(""))), 20);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(stall(true)))), 130);
@@ -100,6 +100,23 @@ fn the_worst_finding_is_the_verdict() {
         report.add_trace(validity, "");
         assert_eq!(report.verdict(), verdict);
     }
+}
+
+#[test]
+fn a_name_accepts_only_its_own_gap() {
+    let judge = |names: &[&str]| {
+        let mut record = Record { left_out: no_resets(), bypasses_disks: true, ..healthy() };
+        record.accepted.extend(names.iter().copied());
+        Report::new(record)
+    };
+    let refused = judge(&["missing-fault:crash"]);
+    assert_eq!(refused.verdict(), Verdict::Incomplete);
+    assert!(refused.to_string().contains("`--accept missing-fault:reset --accept unused-directory`"), "{refused}");
+    assert_eq!(judge(&["missing-fault:reset"]).verdict(), Verdict::Vacuous);
+
+    let accepted = judge(&["missing-fault", "unused-directory"]);
+    assert_eq!(accepted.verdict(), Verdict::Ok);
+    assert!(accepted.to_string().contains("note: accepted: no node wrote to a file"), "{accepted}");
 }
 
 #[test]

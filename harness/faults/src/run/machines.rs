@@ -1,10 +1,12 @@
 //! The disk and clock faults, and the nodes that stop because of them.
 
 use super::{Runner, Stop};
+use crate::gaps::{OUTSIDE_DATA, UNRELIABLE_TRACING};
 use crate::machine::Machine;
 use crate::record::{Death, InjectedFault};
 use crate::verdict::seconds;
 use crate::{Error, lock};
+use proofmark_child::internal::gaps::Gap;
 use proofmark_scenario::{Fault, FaultKind, Moment, Rng};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -144,13 +146,17 @@ impl<'a> Runner<'a> {
         Ok(has_acted)
     }
 
-    /// Adds the notes about the machines, and returns a sentence for each node that could not be followed.
-    pub(super) fn remark_on_machines(&mut self) -> Vec<String> {
-        let mut unfollowed = Vec::new();
+    /// Adds the notes about the machines, and returns the gaps for what they could not follow.
+    pub(super) fn remark_on_machines(&mut self) -> Vec<Gap> {
+        let (mut unfollowed, mut outside) = (Vec::new(), Vec::new());
         for (name, machine) in self.machines(&self.test.nemesis.servers) {
             let remarks = machine.remarks();
-            let sentence = |reason| format!("The disk faults and clock faults of {name} are not reliable: {reason}.");
-            unfollowed.extend(remarks.unfollowed.map(sentence));
+            if let Some(reason) = remarks.unfollowed {
+                unfollowed.push(format!("the disk faults and clock faults of {name} are not reliable: {reason}"));
+            }
+            if let Some(file) = remarks.synced_elsewhere {
+                outside.push(format!("{name} has synced {}, which is not in its directory", file.display()));
+            }
             if let Some(error) = machine.timer_error() {
                 self.notes.push(format!("A timerfd of {name} has not followed a clock jump: {error}."));
             }
@@ -158,7 +164,9 @@ impl<'a> Runner<'a> {
                 self.notes.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be traced."));
             }
         }
-        unfollowed
+
+        let kinds = [(UNRELIABLE_TRACING, unfollowed), (OUTSIDE_DATA, outside)].into_iter();
+        kinds.filter(|(_, reasons)| !reasons.is_empty()).map(|(kind, reasons)| kind.gap(reasons.join("; "))).collect()
     }
 
     /// Returns whether the damaged nodes would still be a minority with one more.

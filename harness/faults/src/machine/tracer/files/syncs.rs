@@ -63,8 +63,7 @@ impl Call<'_> {
         }
         let real = real_path(path)?;
         if metadata.is_file() && !self.state.spared.contains(&real) {
-            let text = format!("it has synced {}, which is not in its directory", real.display());
-            self.state.remarks.unfollowed.get_or_insert(text);
+            self.state.remarks.synced_elsewhere.get_or_insert(real);
         }
         Ok(None)
     }
