@@ -4,6 +4,7 @@ mod budget;
 mod capacity;
 pub(crate) mod pool;
 mod processors;
+mod promises;
 pub(crate) mod search;
 pub(crate) mod shrink;
 pub(crate) mod summary;

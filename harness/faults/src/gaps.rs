@@ -12,4 +12,11 @@ proofmark_child::gap_kinds! {
         "Configure the nodes so that they avoid this.";
     UNUSED_DIRECTORY = "unused-directory", Vacuous,
         "If the nodes store any data, have them keep it in {dir}.";
+    INEFFECTIVE_FAULT = "ineffective-fault", Vacuous,
+        "Check that the nodes and the clients use what the fault hits, and that `timeout` in [faults] is long enough.";
+    UNCHECKED_PROGRESS = "unchecked-progress", Vacuous,
+        "That needs a fault that spares a majority, and clients that keep asking each of its nodes, with a `timeout` \
+         well below `progress`.";
+    NO_LEADER = "no-leader", Vacuous,
+        "On the leader, `role` must succeed, and print `leader`, `primary` or `master` as its first word.";
 }

@@ -63,6 +63,9 @@ pub(crate) struct Record {
     pub(crate) has_early_anomaly: bool,
     /// Whether the faults went on although no restarted node ever became ready.
     pub(crate) has_only_unfinished_restarts: bool,
+    /// Whether `role` has found a leader, if any fault has asked for one.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) has_found_leader: Option<bool>,
     /// Sentences that qualify the verdict, such as why faults were left out.
     pub(crate) notes: Vec<String>,
 }

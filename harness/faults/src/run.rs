@@ -473,6 +473,7 @@ impl Runner<'_> {
             truncated: None,
             has_early_anomaly: false,
             has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
+            has_found_leader: self.aim.has_found_leader(),
             notes: Vec::new(),
         }
     }

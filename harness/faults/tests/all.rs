@@ -38,6 +38,8 @@ mod pacing;
 #[cfg(unix)]
 mod process;
 #[cfg(unix)]
+mod promises;
+#[cfg(unix)]
 mod puppet;
 #[cfg(unix)]
 mod run;

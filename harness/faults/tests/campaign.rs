@@ -151,6 +151,7 @@ impl Script {
                 Event::SetAside { result, .. } => format!("set aside: {}", result.map_or("error".to_owned(), outcome)),
                 Event::Failed(..) => "error".to_owned(),
                 Event::Overtime(_) => "overtime".to_owned(),
+                Event::Note(text) | Event::Refused { text, .. } => text,
             });
             Ok::<_, Infallible>(())
         });

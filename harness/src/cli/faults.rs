@@ -7,7 +7,7 @@ use super::trace::MOST_STATES;
 use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
 use proofmark_conform::external_trace::TraceOptions;
-use proofmark_conform::history::{CheckResult, Limits, Validity};
+use proofmark_conform::history::{CheckResult, Limits, RecordedHistory, Validity};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_faults::internal::{self, Campaign, Event, Executor, Jobs, quote};
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
@@ -178,8 +178,30 @@ impl Reporter<'_, '_> {
                 let text = save_error(self.session, self.args, &self.name(plan.seed), &plan, &error);
                 self.session.attempt::<()>(Err(Failure::Usage(text)));
             }
-            Event::Overtime(sentence) => note(sentence),
+            Event::Overtime(sentence) | Event::Note(sentence) => note(sentence),
+            Event::Refused { verdict, text } => self.print_refusal(verdict, &text)?,
         }
+        Ok(())
+    }
+
+    /// Prints the gaps of the campaign, and adds them to the reports of the whole command.
+    fn print_refusal(&mut self, verdict: Verdict, text: &str) -> Result<(), Failure> {
+        self.code = exit::worse(self.code, verdict.exit_code());
+        let (name, word) = (self.test.name(), verdict.name());
+        if self.session.json() {
+            self.session.json_line(&serde_json::json!({"test": name, "verdict": word, "reason": text}))?;
+        } else {
+            self.session.out.line(format_args!("{DOUBT}{word}{DOUBT:#}: the campaign of {}", plain(name)));
+            for line in text.lines() {
+                self.session.out.line(format_args!("  {}", plain(line)));
+            }
+        }
+
+        let file = self.args.file.display().to_string();
+        let mut entry =
+            CheckedHistory::new(&file, "campaign", &RecordedHistory::default(), &CheckResult::undecided(""));
+        entry.explanation = text.lines().map(str::to_owned).collect();
+        self.checked.push(entry);
         Ok(())
     }
 

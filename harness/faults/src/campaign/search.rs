@@ -2,6 +2,7 @@
 
 use super::budget::Budget;
 use super::pool::{Executor, Finished, Job, Jobs, Pool};
+use super::promises::Promises;
 use super::summary::Summary;
 use super::triage::{KnownFailures, leave_undecided};
 use crate::gaps::UNCONFIRMED_VIOLATION;
@@ -21,9 +22,9 @@ pub struct Campaign<'a> {
     pub plan: Option<Plan>,
     /// The seed of the first run.
     pub first_seed: u64,
-    /// The greatest number of runs, without repetitions.
+    /// The greatest number of runs, without repetitions and further runs for gaps.
     pub max_runs: Option<u64>,
-    /// The time of the whole campaign. It is exceeded only until one run has a verdict.
+    /// The time of the whole campaign. It is exceeded only for a first verdict, and to close gaps.
     pub time: Option<Duration>,
     /// The number of clusters at a time.
     pub jobs: Jobs,
@@ -55,6 +56,15 @@ pub enum Event {
     Failed(Plan, Error),
     /// A sentence that says why the campaign takes longer than its time.
     Overtime(String),
+    /// A line about a gap of the whole campaign: that it gets a further run, or that it is accepted.
+    Note(String),
+    /// The gaps of the whole campaign that the test does not accept. Each of its runs was ok.
+    Refused {
+        /// The verdict of the campaign.
+        verdict: Verdict,
+        /// The reason on the first line, followed by advice and the options that accept the gaps.
+        text: String,
+    },
 }
 
 struct Search<'scope, 'env> {
@@ -65,6 +75,9 @@ struct Search<'scope, 'env> {
     started: Instant,
     /// Number of runs that have started, without repetitions.
     started_runs: u64,
+    /// Number of those that were added to close gaps. They run alone, and have no time limit.
+    further_runs: u32,
+    promises: Option<Promises>,
     /// The runs that wait to be repeated alone. No new run starts while there is one.
     suspects: VecDeque<Finished>,
     /// The suspect that is being repeated. Invariant: the pool then has only its repetition.
@@ -129,6 +142,8 @@ impl<'scope, 'env> Search<'scope, 'env> {
             budget: Budget::new(campaign.test, campaign.time, campaign.plan.as_ref()),
             started: Instant::now(),
             started_runs: 0,
+            further_runs: 0,
+            promises: Promises::of(campaign.test).filter(|_| campaign.plan.is_none()),
             suspects: VecDeque::new(),
             repeated: None,
             misses: BTreeMap::new(),
@@ -149,13 +164,15 @@ impl<'scope, 'env> Search<'scope, 'env> {
         if self.is_over || self.executor.is_interrupted() || self.repeated.is_some() || self.pool.is_reserved() {
             return None;
         }
-        let next = if self.suspects.is_empty() { self.new_run()? } else { self.repetition()? };
+        let next =
+            if self.suspects.is_empty() { self.new_run().or_else(|| self.further_run()) } else { self.repetition() }?;
         self.release_held(false);
         Some(next)
     }
 
     fn new_run(&mut self) -> Option<(String, Plan)> {
-        if self.campaign.max_runs.is_some_and(|max| self.started_runs >= max) || !self.pool.has_room() {
+        let has_all = self.further_runs > 0 || self.campaign.max_runs.is_some_and(|max| self.started_runs >= max);
+        if has_all || !self.pool.has_room() {
             return None;
         }
         if !self.budget.allows_run(self.started.elapsed()) {
@@ -165,10 +182,31 @@ impl<'scope, 'env> Search<'scope, 'env> {
             let needed = self.budget.shortest_run().as_secs_f64().ceil();
             self.announce_overtime(&format!("one run may need {needed} s after the start of its nodes"));
         }
+        Some(self.take_next_seed())
+    }
 
+    /// Returns a run that may close the gaps of a campaign which would otherwise end.
+    fn further_run(&mut self) -> Option<(String, Plan)> {
+        if !self.pool.is_empty() || self.further_runs == MAX_FURTHER_RUNS {
+            return None;
+        }
+        let gap = self.gaps().into_iter().find(|gap| !self.campaign.test.accepted.includes(gap))?;
+        self.further_runs += 1;
+        self.budget.total = Duration::MAX;
+        self.events.push(Event::Note(format!("So far {}. A further run will try again.", gap.reason)));
+        Some(self.take_next_seed())
+    }
+
+    fn take_next_seed(&mut self) -> (String, Plan) {
         let plan = self.campaign.plan_of(self.started_runs);
         self.started_runs += 1;
-        Some((format!("run {} (seed {})", self.started_runs, plan.seed), plan))
+        (format!("run {} (seed {})", self.started_runs, plan.seed), plan)
+    }
+
+    /// Returns the gaps of the whole campaign. It has none if it fails for another reason.
+    fn gaps(&self) -> Vec<Gap> {
+        let is_ok = self.summary.runs > 0 && self.verdicts.is_empty() && !self.is_over;
+        self.promises.as_ref().filter(|_| is_ok && !self.executor.is_interrupted()).map_or_default(Promises::gaps)
     }
 
     fn repetition(&mut self) -> Option<(String, Plan)> {
@@ -359,6 +397,9 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
         self.summary.runs += 1;
         self.summary.faults += run.report.record.faults.iter().filter(|fault| fault.had_effect).count();
+        if let Some(promises) = &mut self.promises {
+            promises.add(&run.report);
+        }
         run.report.count_shapes(&mut self.summary.coverage);
         if job.was_cut() && !run.report.record.has_stalled_alone {
             let note = "The campaign ended the faults early, for lack of time or to examine another run alone.";
@@ -427,7 +468,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
         self.pool.jobs().for_each(Job::cancel);
     }
 
-    /// Reports the suspects that were not repeated, and the last run.
+    /// Reports the suspects that were not repeated, the last run, and the gaps.
     fn finish(&mut self) {
         while let Some(suspect) = self.suspects.pop_front() {
             let reason = format!("{}, and the campaign ended before it was repeated alone.", suspicion(&suspect));
@@ -438,6 +479,12 @@ impl<'scope, 'env> Search<'scope, 'env> {
             }
         }
         self.release_held(true);
+        match self.campaign.test.accepted.check(&self.gaps()) {
+            Ok(lines) => self.events.extend(lines.into_iter().map(Event::Note)),
+            Err(refusal) => {
+                self.events.push(Event::Refused { verdict: Verdict::of_refusal(&refusal), text: refusal.text });
+            }
+        }
         self.summary.time = self.started.elapsed();
     }
 }
@@ -453,4 +500,6 @@ fn suspicion(suspect: &Finished) -> String {
 
 /// Number of runs alone that try to confirm a broken rule. A real failure may need timing that few runs have.
 const REPETITIONS: u32 = 3;
+/// Number of runs that a campaign adds to close its gaps.
+const MAX_FURTHER_RUNS: u32 = 3;
 const STATUS_INTERVAL: Duration = Duration::from_secs(15);

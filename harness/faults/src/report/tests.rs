@@ -56,6 +56,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         truncated: None,
         has_early_anomaly: false,
         has_only_unfinished_restarts: false,
+        has_found_leader: None,
         notes: Vec::new(),
     }
 }

@@ -53,6 +53,11 @@ impl Aim {
         }
     }
 
+    /// Returns whether `role` has found a leader, if any fault has asked for one.
+    pub(super) fn has_found_leader(&self) -> Option<bool> {
+        (self.has_found_leader || self.last_role.is_some()).then_some(self.has_found_leader)
+    }
+
     /// Returns a sentence for each way of aiming that the file asks for, but that has never worked.
     pub(super) fn notes(&self, has_patterns: bool) -> Vec<String> {
         let no_leader = self.last_role.iter().filter(|_| !self.has_found_leader);

@@ -1,0 +1,103 @@
+//! The gaps of a whole campaign. The tests choose the faults of each run, and so play the part of chance.
+
+use proofmark_faults::internal::{Campaign, Event, Executor, Jobs};
+use proofmark_faults::{Error, Plan, Run, Test, Watch};
+use serde_json::json;
+use std::convert::Infallible;
+use std::path::Path;
+
+/// Gives the run of each seed the kind of fault at that index, and all further runs the last.
+struct Chance<'a> {
+    test: &'a Test,
+    kinds: &'a [&'a str],
+}
+
+impl Watch for Chance<'_> {}
+
+impl Executor for Chance<'_> {
+    fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        let kind = self.kinds[(plan.seed as usize).min(self.kinds.len() - 1)];
+        // Each fault waits for updates, however slow the machine is.
+        let faults = [60_000, 120_000].map(|start_ms| {
+            json!({
+                "kind": kind, "start_ms": start_ms, "end_ms": start_ms + 1, "hosts": ["n1"], "leader": "n1",
+                "pace": {"ready": true, "start_after": 10},
+            })
+        });
+        let plan = json!({"version": 7, "seed": plan.seed, "duration_ms": 120_001, "faults": faults});
+        self.test.run(&Plan::from_json(&plan.to_string()).unwrap(), watch)
+    }
+
+    fn free_memory(&self) -> Option<u64> {
+        None
+    }
+}
+
+/// Asks for one run with kills and pauses. Returns the verdict of each run, and the last line of a refusal.
+fn verdicts(role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec<String> {
+    let file = format!(
+        "[nodes]
+        count = 1
+        start = ['python3', '-S', 'embedded.py', '{{dir}}/set', 'none']
+        requests = 'stdin'
+        role = ['echo', '{role}']
+        [client]
+        timeout = '60s'
+        [workload]
+        name = 'set'
+        linearizable = true
+        [faults]
+        kinds = ['kill', 'pause']
+        timeout = '20s'
+        quiet = '0s'
+        {setting}"
+    );
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/embedded.toml");
+    let mut test = Test::parse(&file, &path, &[]).unwrap();
+    test.accept(accepted.iter().copied());
+
+    let test = &test;
+    let campaign = Campaign {
+        test,
+        plan: None,
+        first_seed: 0,
+        max_runs: Some(1),
+        time: None,
+        jobs: Jobs::ONE,
+        keeps_going: false,
+    };
+    let mut lines = Vec::new();
+    let Ok(_) = campaign.run(&Chance { test, kinds }, |event| {
+        match event {
+            Event::Judged { run, .. } => lines.push(run.report.verdict().name().to_owned()),
+            Event::Refused { verdict, text } => {
+                lines.push(format!("{}: {}", verdict.name(), text.lines().last().unwrap()));
+            }
+            Event::Failed(_, error) => panic!("{error}"),
+            _ => {}
+        }
+        Ok::<_, Infallible>(())
+    });
+    lines
+}
+
+#[test]
+fn further_runs_close_a_gap() {
+    needs_python!();
+    assert_eq!(verdicts("leader", "", &["kill", "kill", "pause"], &[]), ["ok"; 3]);
+}
+
+#[test]
+fn promises_that_no_run_keeps_fail_the_campaign() {
+    needs_python!();
+    let refusal = "vacuous: If this is intended, add \
+                   `--accept ineffective-fault:pause --accept no-leader --accept unchecked-progress`.";
+    assert_eq!(verdicts("follower", "progress = '10m'", &["kill"], &[]), ["ok", "ok", "ok", "ok", refusal]);
+}
+
+#[test]
+fn an_accepted_gap_and_a_short_duration_get_no_further_run() {
+    needs_python!();
+    assert_eq!(verdicts("leader", "", &["kill"], &["ineffective-fault:pause"]), ["ok"]);
+    assert_eq!(verdicts("leader", "duration = '1s'", &["kill"], &[]), ["ok"]);
+}
