@@ -25,6 +25,8 @@ mod campaign;
 mod cluster;
 #[cfg(unix)]
 mod config;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod defaults;
 #[cfg(unix)]
 mod examples;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -35,6 +37,8 @@ mod network;
 mod pacing;
 #[cfg(unix)]
 mod process;
+#[cfg(unix)]
+mod promises;
 #[cfg(unix)]
 mod puppet;
 #[cfg(unix)]

@@ -1,6 +1,7 @@
 //! The file of a test, and the errors for its mistakes.
 
 use proofmark_faults::Test;
+use proofmark_faults::internal::KINDS;
 use proofmark_scenario::{FaultKind, Plan, Rng};
 use std::collections::BTreeSet;
 use std::fs;
@@ -117,14 +118,15 @@ fn graceful_stops_and_upgrades_must_be_asked_for() {
 }
 
 #[test]
-fn faults_of_disks_and_clocks_must_be_asked_for() {
+fn of_the_faults_of_disks_and_clocks_only_the_crash_is_a_default() {
     let has = |text: &str| {
         let faults = parse(text).unwrap().plan(1).faults;
         let kinds = [FaultKind::Crash, FaultKind::WallClockJump, FaultKind::Corruption];
         kinds.map(|kind| faults.iter().any(|fault| fault.kind == kind))
     };
     let all = FILE.replace("[faults]", "[faults]\nkinds = 'all'");
-    assert_eq!(has(FILE), [false; 3]);
+    assert_eq!(has(FILE), [true, false, false]);
+    assert_eq!(has(&FILE.replace("[faults]", "[faults]\nkinds = ['kill']")), [false; 3]);
     assert_eq!(has(&all), [true, true, false]);
     assert_eq!(has(&all.replace("count = 1", "count = 3")), [true; 3]);
 }
@@ -177,4 +179,15 @@ fn the_complete_files_of_the_manual_are_accepted() {
         let text = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
         assert!(!parse(text).unwrap().plan(1).faults.is_empty());
     }
+}
+
+#[test]
+fn the_manual_lists_each_kind_of_gap_with_its_verdict() {
+    let (_, section) = include_str!("../../../docs/reference/verdicts.md").split_once("## Gaps").unwrap();
+    let rows = section.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with("| `"));
+    let rows: Vec<Vec<_>> =
+        rows.map(|row| row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect()).collect();
+    let own = rows.iter().filter(|cells| cells[2].contains("faults"));
+    let listed: BTreeSet<_> = own.map(|cells| (cells[1].split(':').next().unwrap(), cells[3])).collect();
+    assert_eq!(listed, KINDS.iter().map(|kind| (kind.name, kind.verdict.name())).collect());
 }

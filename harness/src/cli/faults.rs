@@ -1,12 +1,13 @@
 //! `faults`: runs a cluster of real processes under faults, and checks what its clients saw.
 
+use super::args::Gaps;
 use super::output::{BAD, DOUBT, GOOD, note, plain, plain_lines};
 use super::session::Session;
 use super::trace::MOST_STATES;
 use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
 use proofmark_conform::external_trace::TraceOptions;
-use proofmark_conform::history::{CheckResult, Limits, Validity};
+use proofmark_conform::history::{CheckResult, Limits, RecordedHistory, Validity};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_faults::internal::{self, Campaign, Event, Executor, Jobs, quote};
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
@@ -61,6 +62,8 @@ pub(super) struct Faults {
     /// Accept a run without the kinds of fault that this machine cannot inject, instead of calling it incomplete
     #[arg(long = "allow-missing-faults")]
     allows_missing: bool,
+    #[command(flatten)]
+    gaps: Gaps,
 }
 
 /// Runs the plans of a test, shows their progress, and ends them at Ctrl-C.
@@ -98,6 +101,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     if args.allows_missing {
         test.allow_missing_faults();
     }
+    test.accept(args.gaps.accepted().names());
     let saved = args.plan.as_deref().map(|path| test.read_plan(path)).transpose()?;
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
@@ -174,8 +178,30 @@ impl Reporter<'_, '_> {
                 let text = save_error(self.session, self.args, &self.name(plan.seed), &plan, &error);
                 self.session.attempt::<()>(Err(Failure::Usage(text)));
             }
-            Event::Overtime(sentence) => note(sentence),
+            Event::Overtime(sentence) | Event::Note(sentence) => note(sentence),
+            Event::Refused { verdict, text } => self.print_refusal(verdict, &text)?,
         }
+        Ok(())
+    }
+
+    /// Prints the gaps of the campaign, and adds them to the reports of the whole command.
+    fn print_refusal(&mut self, verdict: Verdict, text: &str) -> Result<(), Failure> {
+        self.code = exit::worse(self.code, verdict.exit_code());
+        let (name, word) = (self.test.name(), verdict.name());
+        if self.session.json() {
+            self.session.json_line(&serde_json::json!({"test": name, "verdict": word, "reason": text}))?;
+        } else {
+            self.session.out.line(format_args!("{DOUBT}{word}{DOUBT:#}: the campaign of {}", plain(name)));
+            for line in text.lines() {
+                self.session.out.line(format_args!("  {}", plain(line)));
+            }
+        }
+
+        let file = self.args.file.display().to_string();
+        let mut entry =
+            CheckedHistory::new(&file, "campaign", &RecordedHistory::default(), &CheckResult::undecided(""));
+        entry.explanation = text.lines().map(str::to_owned).collect();
+        self.checked.push(entry);
         Ok(())
     }
 
@@ -285,6 +311,7 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
     let mut words = vec![program.to_owned(), "faults".to_owned(), args.file.display().to_string()];
     words.extend(args.set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
     words.extend(args.allows_missing.then(|| "--allow-missing-faults".to_owned()));
+    words.extend(args.gaps.accepted().names().flat_map(|name| ["--accept", name]).map(str::to_owned));
     if let Some(plan) = directory.map(|directory| directory.join("plan.json")).or_else(|| args.plan.clone()) {
         words.extend(["--plan".to_owned(), plan.display().to_string()]);
         words.extend(["--runs".to_owned(), args.runs.unwrap_or(1).max(REPEATS).to_string()]);
