@@ -4,7 +4,8 @@
 //! therefore remembers that roles are in use, and peers tell each other whether they have them.
 //!
 //! Roles are turned on one node at a time. So a node without them keeps running if, since its start, it has been part
-//! of a majority without roles. Its clients then have no right that they lacked before.
+//! of a majority without roles. Its clients then have no right that they lacked before. Once a majority has roles,
+//! such a node stops after a grace period, so that one which was forgotten does not leave the cluster open for good.
 
 use super::wire::invalid;
 use super::{Error, Storage, host};
@@ -14,6 +15,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{Mutex, SetOnce};
 
 /// The roles of a node at one start.
@@ -33,8 +35,13 @@ pub(super) struct RolesGuard {
     file: Arc<Mutex<RolesFile>>,
     /// The peers that have connected without roles since the start.
     peers_without_roles: parking_lot::Mutex<BTreeSet<NodeId>>,
+    /// Those that have connected with roles.
+    peers_with_roles: parking_lot::Mutex<BTreeSet<NodeId>>,
     /// The peer whose roles have stopped this node.
     witness: SetOnce<NodeId>,
+    /// The peer with which a majority has roles. That begins the grace period.
+    majority: SetOnce<NodeId>,
+    grace: Duration,
 }
 
 /// `roles.wal`, which says whether the node needs roles.
@@ -62,7 +69,10 @@ impl RolesGuard {
             directory: storage.directory.clone(),
             file: Arc::new(Mutex::new(file)),
             peers_without_roles: parking_lot::Mutex::default(),
+            peers_with_roles: parking_lot::Mutex::default(),
             witness: SetOnce::new(),
+            majority: SetOnce::new(),
+            grace: GRACE,
         })
     }
 
@@ -87,6 +97,11 @@ impl RolesGuard {
         // A node knows no members before its first tick.
         if 2 * nodes_without_roles > members.max(2) {
             tracing::warn!("node {peer} has roles, but this node has none; restart it with the same roles");
+            let mut with_roles = self.peers_with_roles.lock();
+            with_roles.insert(peer);
+            if 2 * with_roles.len() > members && self.majority.set(peer).is_ok() {
+                tracing::warn!("a majority has roles, so this node stops in {} minutes", self.grace.as_secs() / 60);
+            }
             return Ok(());
         }
         let _ = self.witness.set(peer);
@@ -95,7 +110,17 @@ impl RolesGuard {
 
     /// Completes when the node must stop.
     pub(super) async fn objection(&self) -> Error {
-        Error::LacksRoles { directory: self.directory.clone(), peer: Some(*self.witness.wait().await) }
+        let end_of_grace = async {
+            let peer = self.majority.wait().await;
+            tokio::time::sleep(self.grace).await;
+            peer
+        };
+        let peer = tokio::select! {
+            biased;
+            peer = self.witness.wait() => peer,
+            peer = end_of_grace => peer,
+        };
+        Error::LacksRoles { directory: self.directory.clone(), peer: Some(*peer) }
     }
 
     /// Waits for a write that is in progress, since that keeps the directory locked.
@@ -114,5 +139,38 @@ impl RolesFile {
             self.needs_roles = needs_roles;
         }
         Ok(())
+    }
+}
+
+/// The time for which a node without roles keeps running beside a majority with them.
+const GRACE: Duration = Duration::from_mins(10);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::drive::Identity;
+    use tokio::time::timeout;
+
+    #[tokio::test]
+    async fn a_forgotten_node_stops_after_the_grace_period_once_a_majority_has_roles() {
+        let directory = tempfile::tempdir().unwrap();
+        Storage::create::<u8>(directory.path(), wal::Options::default(), &Identity::default(), &[]).unwrap();
+        let mut storage = Storage::open(directory.path(), wal::Options::default()).unwrap();
+        let wal = storage.repair().unwrap().unwrap();
+        let mut guard = RolesGuard::start(&storage, &wal, RoleUse::Absent, false).unwrap();
+        let keeps_running =
+            async |guard: &RolesGuard| timeout(Duration::from_millis(50), guard.objection()).await.is_err();
+
+        guard.grace = Duration::ZERO;
+        for (peer, has_roles) in [(1, false), (2, false), (1, true), (1, true)] {
+            guard.meet(NodeId(peer), has_roles, 3).await.unwrap();
+        }
+        assert!(keeps_running(&guard).await, "only a minority has roles");
+
+        guard.meet(NodeId(2), true, 3).await.unwrap();
+        let objection = timeout(Duration::from_mins(1), guard.objection()).await.unwrap();
+        assert!(matches!(objection, Error::LacksRoles { peer: Some(NodeId(2)), .. }), "{objection}");
+        guard.grace = GRACE;
+        assert!(keeps_running(&guard).await, "the operator has time for the last restart");
     }
 }
