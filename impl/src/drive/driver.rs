@@ -19,10 +19,10 @@ use crate::replicated::{Operation, Prepared, Response, Service, Status};
 use crate::{Planted, failure_detector};
 use admin::Admin;
 use checkpoints::Checkpoints;
+use foldhash::fast::FixedState;
 use metrics::{Counter, counter, gauge};
 use proofmark_core::{Effects, Input, Log, NodeId, Output, Time, Wait};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::hash::{BuildHasherDefault, DefaultHasher};
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ pub struct Driver<S: Service> {
     start: Instant,
     now: Instant,
     /// The hasher is fixed, so that callers are dropped in the same order in each run of a simulation.
-    callers: HashMap<u64, Caller<S::Output>, BuildHasherDefault<DefaultHasher>>,
+    callers: HashMap<u64, Caller<S::Output>, FixedState>,
     /// The identifier of the last operation.
     last_id: u64,
     /// The leader and the addresses at the last tick.
