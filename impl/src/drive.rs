@@ -92,6 +92,8 @@ mod wire;
 
 pub use crate::replicated::change::AdminError;
 pub use admin::{NodeRole, NodeStatus};
+#[cfg(feature = "kv")]
+pub(crate) use admission::OTHER_DIRECTORY;
 pub use bug::Bug;
 #[doc(hidden)]
 pub use certificate::Certificate;

@@ -200,7 +200,7 @@ fn check_directory(node: NodeId, of_node: &DirectoryIds, witness: NodeId, of_wit
         return Ok(());
     }
     Err(invalid(format!(
-        "node {witness} knows node {node} with another data directory, so node {node} has lost its votes; start it with \
+        "node {witness} knows node {node} {OTHER_DIRECTORY}, so node {node} has lost its votes; start it with \
          its own directory, or remove the member and add one with a new ID; if instead node {witness} runs on a \
          directory of an earlier cluster, correct that, and restart node {node}"
     )))
@@ -233,3 +233,5 @@ async fn learn(
 /// The number of other nodes' IDs in a handshake, whose size is limited. The latest members usually have the highest
 /// numbers.
 const SHARED_IDS: usize = 1_024;
+/// The words by which a peer recognizes the refusal of its directory. A handshake has only a text for that.
+pub(crate) const OTHER_DIRECTORY: &str = "with another data directory";
