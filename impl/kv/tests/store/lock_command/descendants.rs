@@ -286,6 +286,8 @@ async fn without_proc_only_a_flag_lets_a_command_run() {
         (id_of(&holder, "child").await.to_string(), holder)
     };
     let (child, mut holder) = start("").await;
+    // Once `lock` sleeps, it has told its watchdog of the group.
+    wait_for_state(&holder.id().to_string(), "S").await;
     holder.stop(Signal::KILL).await;
     wait_for_state(&child, "Z").await;
 
