@@ -35,7 +35,7 @@ pub(super) struct RolesGuard {
     file: Arc<Mutex<RolesFile>>,
     /// The peers that have connected without roles since the start.
     peers_without_roles: parking_lot::Mutex<BTreeSet<NodeId>>,
-    /// Those that have connected with roles.
+    /// The peers that have connected with roles since the start.
     peers_with_roles: parking_lot::Mutex<BTreeSet<NodeId>>,
     /// The peer whose roles have stopped this node.
     witness: SetOnce<NodeId>,

@@ -43,7 +43,7 @@ pub struct Fence {
     path: PathBuf,
     /// The name of the caller's lock.
     lock: Option<String>,
-    /// That lock's cluster.
+    /// The cluster of the caller's lock.
     issuer: Option<Issuer>,
 }
 
@@ -95,7 +95,7 @@ pub enum FenceError {
         path: PathBuf,
         /// The name of its lock.
         lock: String,
-        /// That lock's cluster.
+        /// The cluster of its lock.
         issuer: Issuer,
     },
     /// The file cannot be read or written.

@@ -132,7 +132,7 @@ struct Search<'a, S: Sequential> {
     answered: BTreeSet<usize>,
     /// The positions of their returns.
     returns: BTreeSet<usize>,
-    /// Those of them that have a turn, each after its process and its turn.
+    /// The process, the turn and the index of each remaining answered step that has a turn.
     turns: BTreeSet<(usize, u32, usize)>,
     /// The remaining unanswered steps.
     pending: BTreeSet<usize>,

@@ -68,7 +68,7 @@ impl Pins {
 /// The factor leaves room for aborted attempts, which would otherwise displace one that still waits for the locks of
 /// other shards.
 pub(super) const ATTEMPTS_PER_MEMBER: usize = 2 * (MAX_SCANS + DOWNLOADS + MAX_PINNING);
-/// That number for the largest cluster.
+/// The number of attempts whose clones a node of the largest cluster keeps.
 const MAX_ATTEMPTS: usize = MAX_MEMBERS * ATTEMPTS_PER_MEMBER;
 /// The time after which unused clones are dropped. It exceeds the time for which a transaction waits for the locks
 /// of other shards.
