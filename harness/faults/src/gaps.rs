@@ -10,6 +10,10 @@ proofmark_child::gap_kinds! {
         "Disk faults reach only the files in {dir}. Have the nodes keep all their data there.";
     UNRELIABLE_TRACING = "unreliable-tracing", Incomplete,
         "Configure the nodes so that they avoid this.";
+    REFUSED_IO = "refused-io", Incomplete,
+        "Only the program's fallback was tested. Turn off its asynchronous I/O to test that on purpose.";
+    UNMOVED_TIMER = "unmoved-timer", Incomplete,
+        "Allow `pidfd_getfd`, which a container does with `--cap-add SYS_PTRACE`.";
     UNUSED_DIRECTORY = "unused-directory", Vacuous,
         "If the nodes store any data, have them keep it in {dir}.";
     INEFFECTIVE_FAULT = "ineffective-fault", Vacuous,
@@ -17,6 +21,8 @@ proofmark_child::gap_kinds! {
     UNCHECKED_PROGRESS = "unchecked-progress", Vacuous,
         "That needs a fault that spares a majority, and clients that keep asking each of its nodes, with a `timeout` \
          well below `progress`.";
+    MISSED_STEP = "missed-step", Vacuous,
+        "Check the text against the nodes' logs, and that the nodes log it at once and soon after a fault.";
     NO_LEADER = "no-leader", Vacuous,
         "On the leader, `role` must succeed, and print `leader`, `primary` or `master` as its first word.";
 }

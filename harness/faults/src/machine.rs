@@ -56,7 +56,7 @@ pub(crate) struct Remarks {
     pub(crate) unfollowed: Option<String>,
     /// The first file outside its directory that the node has synced.
     pub(crate) synced_elsewhere: Option<PathBuf>,
-    /// The system calls that were answered with `ENOSYS`.
+    /// The system calls that were answered with `ENOSYS`, and could have served to write files.
     pub(crate) refused: BTreeSet<&'static str>,
     pub(crate) has_written: bool,
     /// The times at which the node has ended after an error of its disk.

@@ -66,6 +66,7 @@ pub(crate) struct Record {
     /// Whether `role` has found a leader, if any fault has asked for one.
     #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
     pub(crate) has_found_leader: Option<bool>,
+    pub(crate) steps: StepCounts,
     /// Sentences that qualify the verdict, such as why faults were left out.
     pub(crate) notes: Vec<String>,
 }
@@ -123,6 +124,13 @@ impl InjectedFault {
         kill.hosts = hosts;
         Self::new(kill, at, at, true)
     }
+}
+
+/// The numbers of faults that have waited for a line which the test or the plan names, and of those that met it.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct StepCounts {
+    pub(crate) awaited: usize,
+    pub(crate) met: usize,
 }
 
 /// Kinds of fault that this system cannot inject, all for one reason.

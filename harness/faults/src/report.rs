@@ -6,7 +6,7 @@ mod tests;
 use crate::gaps::MISSING_FAULT;
 use crate::page;
 use crate::progress::Progress;
-use crate::record::{InjectedFault, Record};
+use crate::record::{InjectedFault, Record, StepCounts};
 use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
 use proofmark_history::timeline::shortened;
 use proofmark_history::{RecordedHistory, Validity};
@@ -18,6 +18,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Formatter};
 use std::iter;
+use std::ops::Range;
 use std::time::Duration;
 
 /// The result of a run. It prints the broken rule, the events before it and the command that repeats the run.
@@ -73,9 +74,13 @@ impl Report {
         self.record.coverage.clone_from(campaign);
     }
 
-    /// Adds the result of checking the nodes' trace against a model.
+    /// Adds the result of checking the nodes' trace against a model. If it is valid, each line of the explanation
+    /// becomes a note.
     pub fn add_trace(&mut self, validity: Validity, explanation: &str) {
         self.trace = Some(validity);
+        if validity == Validity::Valid {
+            self.record.notes.extend(explanation.lines().map(str::to_owned));
+        }
         self.findings.extend(Finding::of_trace(&self.record, validity, explanation));
         self.findings.sort_by_key(|finding| finding.verdict);
     }
@@ -166,18 +171,36 @@ impl Report {
         given
             .chain(self.record.accepted.check(&gaps).unwrap_or_default())
             .chain(idle)
-            .chain(self.wasted_faults())
+            .chain(self.remark_on_outage())
             .chain(is_unchecked.then(|| NO_PROGRESS_CHECK.to_owned()))
             .collect()
     }
 
-    /// Returns a sentence if one outage has lasted for most of a long series of faults.
-    fn wasted_faults(&self) -> Option<String> {
-        let (first, last) = (self.record.faults.first()?.start, self.record.faults.last()?.start);
-        let outage = self.availability.outage(first, last)?;
-        (last >= first + LONG_OUTAGE && outage > self.record.faults_end.saturating_sub(first) / 2).then(|| {
-            let outage = seconds(outage);
-            format!("No update succeeded for {outage}, so later faults may have hit a system that was down. {SLOW}")
+    /// Returns the faults that have had an effect on a system which was not down already.
+    #[cfg_attr(not(unix), allow(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) fn telling_faults(&self) -> impl Iterator<Item = &InjectedFault> {
+        let wasted = self.wasted_time().unwrap_or_default();
+        self.record.faults.iter().filter(move |it| it.had_effect && !wasted.contains(&it.start))
+    }
+
+    /// Returns the time in which faults hit a system that was down, if one outage has lasted for most of a long series
+    /// of them. It omits the first timeout of the outage, which has the faults that caused it.
+    fn wasted_time(&self) -> Option<Range<Duration>> {
+        let Record { faults, faults_end, timeout, .. } = &self.record;
+        let (first, last) = (faults.first()?.start, faults.last()?.start);
+        let Range { start, end } = self.availability.longest_outage(first, last)?;
+        let is_long = last >= first + LONG_OUTAGE && end.saturating_sub(start) > faults_end.saturating_sub(first) / 2;
+        is_long.then_some(start + *timeout..end)
+    }
+
+    fn remark_on_outage(&self) -> Option<String> {
+        let wasted = self.wasted_time()?;
+        let count = self.record.faults.iter().filter(|it| wasted.contains(&it.start)).count();
+        let (start, end) = (seconds(wasted.start), seconds(wasted.end));
+        (count > 0).then(|| {
+            format!(
+                "No update succeeded from {start} to {end}, so {count} of the faults hit a system that was down. {SLOW}"
+            )
         })
     }
 
@@ -221,6 +244,8 @@ impl Report {
         lines.push(format!("faults: {}, of which {effective} had an effect", faults.len()));
         let idle = faults.iter().filter(|it| !it.had_effect).take(SHOWN_EVENTS);
         lines.extend(idle.map(|it| format!("no effect: {}, at {}", describe(&it.fault), seconds(it.start))));
+        let StepCounts { awaited, met } = self.record.steps;
+        lines.extend((awaited > 0).then(|| format!("faults that met their step: {met} of {awaited}")));
         lines.extend((coverage.covered() > 0).then(|| coverage.to_string()));
         let judged = self.progress.judged;
         lines.extend((judged > 0).then(|| format!("checks of progress under a fault: {judged}")));

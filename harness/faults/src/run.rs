@@ -391,7 +391,7 @@ impl Runner<'_> {
             let omitted = self.notes.drain(MAX_NOTES / 2..=self.notes.len() - MAX_NOTES / 2).count();
             self.notes.insert(MAX_NOTES / 2, format!("{omitted} notes are left out."));
         }
-        let unfollowed = self.remark_on_machines();
+        let unfollowed = self.gaps_of_machines();
         let mut clients = lock(self.clients);
         self.faults.extend(clients.pauses.iter().map(|pause| pause.as_fault(now)));
         self.faults.sort_by_key(|fault| fault.start);
@@ -409,7 +409,7 @@ impl Runner<'_> {
         }
         let left_out = site.left_out(plan);
         notes.extend(left_out.iter().map(LeftOut::explain));
-        notes.extend(self.aim.notes(!self.test.steps.is_empty()));
+        notes.extend(self.aim.remark_on_roles());
         if !is_starved {
             notes.extend(self.remark_on_load(now));
         }
@@ -474,6 +474,7 @@ impl Runner<'_> {
             has_early_anomaly: false,
             has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
             has_found_leader: self.aim.has_found_leader(),
+            steps: self.aim.steps,
             notes: Vec::new(),
         }
     }

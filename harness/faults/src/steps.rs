@@ -1,5 +1,6 @@
 //! Finds the steps of nodes in their logs, such as the end of an election, so that faults can hit them.
 
+use proofmark_scenario::{Fault, FaultKind};
 use std::collections::{HashMap, HashSet};
 
 /// A part of a line. Each number in it stands for any number.
@@ -76,6 +77,11 @@ impl Rarity {
             untried.remove(step.text());
         }
     }
+}
+
+/// Returns whether the step of a fault is a line of a log. Other steps are requests, and moments of a disk.
+pub(crate) fn waits_for_line(fault: &Fault) -> bool {
+    !fault.step.is_empty() && fault.kind != FaultKind::PauseClient && fault.moment().is_none()
 }
 
 /// Replaces each word that has a digit, such as `42`, `n3` or `8e9e05c5`, and removes the colours of terminals.

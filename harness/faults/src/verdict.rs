@@ -15,6 +15,7 @@ use proofmark_child::internal::gaps::{self, Gap, Refusal};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
+use std::ops::Range;
 use std::time::Duration;
 
 /// The verdict on a run. Of several, the first in this order counts.
@@ -150,15 +151,19 @@ impl Finding {
     }
 
     pub(crate) fn of_trace(record: &Record, validity: Validity, explanation: &str) -> Option<Self> {
-        let finding = match validity {
-            Validity::Valid => return None,
+        let mut lines = explanation.lines().map(str::to_owned);
+        match validity {
+            Validity::Valid => None,
             Validity::Violated => {
-                let explanation = explanation.lines().map(str::to_owned).collect();
-                run::Finding::Broken(Failure { rule: Rule::Trace, explanation, operations: Vec::new() })
+                let failure = Failure { rule: Rule::Trace, explanation: lines.collect(), operations: Vec::new() };
+                Some(Self::of(record, run::Finding::Broken(failure)))
             }
-            Validity::Undecided => run::Finding::undecided("trace", explanation),
-        };
-        Some(Self::of(record, finding))
+            Validity::Undecided => {
+                let mut finding = Self::of(record, run::Finding::undecided("trace", &lines.next().unwrap_or_default()));
+                finding.sentences.extend(lines);
+                Some(finding)
+            }
+        }
     }
 
     /// Returns the name of the broken rule.
@@ -177,8 +182,8 @@ pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
         Evidence { history: &record.history, checked, clients: record.clients.len(), ending: record.ending() };
     let mut findings: Vec<_> = evidence.findings().into_iter().map(|finding| Finding::of(record, finding)).collect();
     // Ctrl-C in a terminal also ends the nodes that get it.
-    for death in record.deaths.iter().filter(|_| !record.is_interrupted) {
-        findings.push(Finding::of_death(record, death));
+    if !record.is_interrupted {
+        findings.extend(record.deaths.iter().map(|death| Finding::of_death(record, death)));
     }
     for (failure, at) in &progress.stalls {
         findings.push(Finding::broken(Verdict::NotRecovered, failure.clone(), Some(*at)));
@@ -236,7 +241,7 @@ fn too_few_successes(record: &Record) -> Option<String> {
 }
 
 /// Returns the reason why the faults tested nothing. One fault may well meet an idle link or a dead node, and so may
-/// all of one kind on a slow machine, so that is only a note.
+/// all of one kind on a slow machine, so the campaign judges the kinds.
 fn idle_faults(record: &Record) -> Option<String> {
     let of_links: Vec<_> = record.faults.iter().filter(|it| it.fault.kind.is_of_network()).collect();
     let lasting: Duration = of_links.iter().map(|it| it.end.saturating_sub(it.start)).sum();
@@ -283,12 +288,18 @@ impl Availability {
         later.iter().find(|&&(start, _)| start >= since).map(|&(_, end)| end.saturating_sub(since))
     }
 
-    /// Returns the longest time without a successful update that overlaps an interval.
+    /// Returns the length of the [longest outage](Self::longest_outage) that overlaps an interval.
     pub(crate) fn outage(&self, start: Duration, end: Duration) -> Option<Duration> {
+        self.longest_outage(start, end).map(|outage| outage.end.saturating_sub(outage.start))
+    }
+
+    /// Returns the longest time without a successful update that overlaps an interval.
+    pub(crate) fn longest_outage(&self, start: Duration, end: Duration) -> Option<Range<Duration>> {
         let first = self.updates.partition_point(|&(_, end)| end <= start).saturating_sub(1);
         let times = || self.updates[first..].iter().map(|&(_, end)| end);
         let gaps = times().zip(times().skip(1).chain([self.last_attempt]));
-        gaps.take_while(|&(from, _)| from <= end).map(|(from, to)| to.saturating_sub(from)).max()
+        let (from, to) = gaps.take_while(|&(from, _)| from <= end).max_by_key(|&(from, to)| to.saturating_sub(from))?;
+        Some(from..to)
     }
 }
 

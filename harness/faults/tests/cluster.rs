@@ -89,7 +89,7 @@ fn a_fault_whose_step_does_not_come_starts_without_it() {
     let report = test.run(&plan, &()).unwrap().report;
     assert_eq!(field_of_faults(&report, "had_effect"), json!([true, true]));
     assert!(report.to_string().contains("note: No node logged `a typo` within 400ms"), "{report}");
-    assert!(report.to_string().contains("note: No node logged one of the `steps`"), "{report}");
+    assert!(report.to_string().contains("faults that met their step: 0 of 2"), "{report}");
 }
 
 #[test]

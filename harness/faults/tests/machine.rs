@@ -196,6 +196,17 @@ fn a_traced_node_gets_its_signals_and_the_report_names_what_evades_the_disk() {
     assert_eq!(outcome.report.verdict(), Verdict::Incomplete, "{text}");
     assert!(text.contains("has sent a descriptor"), "{text}");
     assert!(text.contains("/data, which is not in its directory") && text.contains("uring got `ENOSYS`"), "{text}");
+    assert!(text.contains("--accept refused-io"), "{text}");
+}
+
+#[test]
+fn only_the_ring_that_libuv_uses_for_epoll_is_no_gap() {
+    needs_python_and_ptrace!();
+    let outcome = Outcome::brief(STRICT, &["libuv_epoll", "libuv_files", "large_ring"], &[CRASH]);
+    assert_eq!(outcome.lines("libuv_epoll", "result"), ["ENOSYS"]);
+    let text = outcome.report.to_string();
+    let is_refused = |node: &str| text.contains(&format!("{node} got `ENOSYS`"));
+    assert_eq!(["libuv_epoll", "libuv_files", "large_ring"].map(is_refused), [false, true, true], "{text}");
 }
 
 #[test]

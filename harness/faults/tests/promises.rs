@@ -35,6 +35,11 @@ impl Executor for Chance<'_> {
 
 /// Asks for one run with kills and pauses. Returns the verdict of each run, and the last line of a refusal.
 fn verdicts(role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec<String> {
+    verdicts_of_plan(None, role, setting, kinds, accepted)
+}
+
+/// Like [`verdicts`], for a campaign that may take its promises from a written plan.
+fn verdicts_of_plan(plan: Option<Plan>, role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec<String> {
     let file = format!(
         "[nodes]
         count = 1
@@ -57,15 +62,8 @@ fn verdicts(role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec
     test.accept(accepted.iter().copied());
 
     let test = &test;
-    let campaign = Campaign {
-        test,
-        plan: None,
-        first_seed: 0,
-        max_runs: Some(1),
-        time: None,
-        jobs: Jobs::ONE,
-        keeps_going: false,
-    };
+    let campaign =
+        Campaign { test, plan, first_seed: 0, max_runs: Some(1), time: None, jobs: Jobs::ONE, keeps_going: false };
     let mut lines = Vec::new();
     let Ok(_) = campaign.run(&Chance { test, kinds }, |event| {
         match event {
@@ -100,4 +98,28 @@ fn an_accepted_gap_and_a_short_duration_get_no_further_run() {
     needs_python!();
     assert_eq!(verdicts("leader", "", &["kill"], &["ineffective-fault:pause"]), ["ok"]);
     assert_eq!(verdicts("leader", "duration = '1s'", &["kill"], &[]), ["ok"]);
+}
+
+#[test]
+fn a_step_of_the_file_that_no_node_logs_fails_the_campaign() {
+    needs_python!();
+    let steps = "steps = ['a banner', 'a typo']";
+    let refusal = "vacuous: If this is intended, add `--accept 'missed-step:a typo'`.";
+    assert_eq!(verdicts("leader", steps, &["pause", "kill"], &[]), ["ok", "ok", "ok", "ok", refusal]);
+    // The node logs its banner at each start, but only a restart comes after the first fault.
+    assert_eq!(verdicts("leader", steps, &["pause", "kill"], &["ineffective-fault", "missed-step:a typo"]), ["ok"; 2]);
+}
+
+#[test]
+fn a_written_plan_promises_the_steps_that_it_does_not_make_optional() {
+    needs_python!();
+    let verdicts = |pace: serde_json::Value| {
+        let fault =
+            json!({"kind": "kill", "start_ms": 0, "end_ms": 1, "hosts": ["n1"], "step": "a typo", "pace": pace});
+        let plan = json!({"version": 7, "seed": 0, "duration_ms": 1, "faults": [fault]});
+        verdicts_of_plan(Some(Plan::from_json(&plan.to_string()).unwrap()), "follower", "", &["kill"], &[])
+    };
+    let refusal = "vacuous: If this is intended, add `--accept 'missed-step:a typo'`.";
+    assert_eq!(verdicts(json!({})), ["ok", "ok", "ok", "ok", refusal]);
+    assert_eq!(verdicts(json!({"step_within": 5})), ["ok"]);
 }

@@ -77,7 +77,7 @@ struct Search<'scope, 'env> {
     started_runs: u64,
     /// Number of those that were added to close gaps. They run alone, and have no time limit.
     further_runs: u32,
-    promises: Option<Promises>,
+    promises: Promises,
     /// The runs that wait to be repeated alone. No new run starts while there is one.
     suspects: VecDeque<Finished>,
     /// The suspect that is being repeated. Invariant: the pool then has only its repetition.
@@ -143,7 +143,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             started: Instant::now(),
             started_runs: 0,
             further_runs: 0,
-            promises: Promises::of(campaign.test).filter(|_| campaign.plan.is_none()),
+            promises: Promises::of(campaign.test, campaign.plan.as_ref()),
             suspects: VecDeque::new(),
             repeated: None,
             misses: BTreeMap::new(),
@@ -206,7 +206,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
     /// Returns the gaps of the whole campaign. It has none if it fails for another reason.
     fn gaps(&self) -> Vec<Gap> {
         let is_ok = self.summary.runs > 0 && self.verdicts.is_empty() && !self.is_over;
-        self.promises.as_ref().filter(|_| is_ok && !self.executor.is_interrupted()).map_or_default(Promises::gaps)
+        if is_ok && !self.executor.is_interrupted() { self.promises.gaps() } else { Vec::new() }
     }
 
     fn repetition(&mut self) -> Option<(String, Plan)> {
@@ -397,9 +397,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
 
         self.summary.runs += 1;
         self.summary.faults += run.report.record.faults.iter().filter(|fault| fault.had_effect).count();
-        if let Some(promises) = &mut self.promises {
-            promises.add(&run.report);
-        }
+        self.promises.add(&run.report);
         run.report.count_shapes(&mut self.summary.coverage);
         if job.was_cut() && !run.report.record.has_stalled_alone {
             let note = "The campaign ended the faults early, for lack of time or to examine another run alone.";

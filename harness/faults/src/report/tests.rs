@@ -2,7 +2,7 @@
 
 use super::Report;
 use crate::Verdict;
-use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record};
+use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record, StepCounts};
 use proofmark_child::internal::gaps::{Accepted, Spelling};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
 use proofmark_scenario::run::{Coverage, Failure, Rule};
@@ -57,6 +57,7 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         has_early_anomaly: false,
         has_only_unfinished_restarts: false,
         has_found_leader: None,
+        steps: StepCounts::default(),
         notes: Vec::new(),
     }
 }
@@ -138,7 +139,6 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
         Report::new(Record { faults_end: Duration::from_secs(6), ..record })
     };
     assert_eq!([down_until(5_000).verdict(), down_until(6_000).verdict()], [Verdict::Ok, Verdict::Vacuous]);
-    assert_eq!([2_000, 5_000].map(|ms| down_until(ms).to_string().contains("note: No update")), [false, true]);
     let with_acquires = |granted: i64| {
         let acquire = |ms| (0, "acquire", ms, if ms < granted { Outcome::Ok } else { Outcome::Fail });
         record((100..900).flat_map(|ms| [acquire(ms), (1, "read", ms, Outcome::Ok)]))
@@ -148,6 +148,36 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     let never_worked = Record { unrecovered: Some(stall(false)), ..record([(0, "read", 0, Outcome::Info)]) };
     assert_eq!(Report::new(never_worked).verdict(), Verdict::Vacuous);
     assert!(Report::new(record([])).page().contains("vacuous"));
+}
+
+#[test]
+fn a_fault_in_a_long_outage_keeps_no_promise() {
+    use FaultKind::{Kill, Partition, Pause};
+    let down_until = |end_ms: i64| {
+        let outcome = |ms| if (100..end_ms).contains(&ms) { Outcome::Info } else { Outcome::Ok };
+        let mut record = record((0..100).map(|turn| (0, "write", 77 * turn, outcome(77 * turn))));
+        record.faults.extend([fault(Partition, 1_500, 1_600, true), fault(Pause, 5_500, 6_000, true)]);
+        Report::new(Record { faults_end: Duration::from_secs(6), ..record })
+    };
+    let kinds = |report: &Report| report.telling_faults().map(|it| it.fault.kind).collect::<Vec<_>>();
+
+    let short = down_until(2_000);
+    assert_eq!(kinds(&short), [Kill, Partition, Pause]);
+    assert!(!short.to_string().contains("was down"), "{short}");
+    let long = down_until(5_000);
+    assert_eq!(kinds(&long), [Kill, Pause]);
+    assert!(long.to_string().contains("so 1 of the faults hit a system that was down"), "{long}");
+}
+
+#[test]
+fn the_gaps_of_a_trace_keep_their_lines() {
+    let text = |validity, explanation| {
+        let mut report = Report::new(healthy());
+        report.add_trace(validity, explanation);
+        report.to_string()
+    };
+    assert!(text(Validity::Undecided, "A gap.\nAccept it.").contains("undecided. A gap.\n  Accept it.\n"));
+    assert!(text(Validity::Valid, "accepted: a gap").contains("note: accepted: a gap"));
 }
 
 #[test]

@@ -4,10 +4,11 @@ use super::commands::problem_of;
 use super::{Runner, Stop};
 use crate::clients::TICK;
 use crate::process::Process;
-use crate::steps::{Pattern, Rarity};
+use crate::record::StepCounts;
+use crate::steps::{Pattern, Rarity, waits_for_line};
 use crate::{Error, lock};
 use proofmark_scenario::run::{ANY_STEP, Aliases};
-use proofmark_scenario::{Fault, FaultKind, Rng};
+use proofmark_scenario::{Fault, Rng};
 use std::io::Read;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -25,9 +26,7 @@ pub(super) struct Aim {
     has_found_leader: bool,
     /// The node that has last not been the leader, and the reason.
     last_role: Option<String>,
-    /// The numbers of faults that waited for a step, and of those that saw one.
-    waits: usize,
-    steps_seen: usize,
+    pub(super) steps: StepCounts,
 }
 
 /// The wait of a fault for its step.
@@ -48,8 +47,7 @@ impl Aim {
             awaited_in_vain: None,
             has_found_leader: false,
             last_role: None,
-            waits: 0,
-            steps_seen: 0,
+            steps: StepCounts::default(),
         }
     }
 
@@ -58,11 +56,12 @@ impl Aim {
         (self.has_found_leader || self.last_role.is_some()).then_some(self.has_found_leader)
     }
 
-    /// Returns a sentence for each way of aiming that the file asks for, but that has never worked.
-    pub(super) fn notes(&self, has_patterns: bool) -> Vec<String> {
-        let no_leader = self.last_role.iter().filter(|_| !self.has_found_leader);
-        let no_step = (has_patterns && self.waits > 0 && self.steps_seen == 0).then_some(NO_STEP);
-        no_leader.map(|last| format!("{NO_LEADER} The command of {last}.")).chain(no_step.map(str::to_owned)).collect()
+    /// Returns a sentence if faults have asked for the leader, but none was found.
+    pub(super) fn remark_on_roles(&self) -> Option<String> {
+        if self.has_found_leader {
+            return None;
+        }
+        Some(format!("{NO_LEADER} The command of {}.", self.last_role.as_ref()?))
     }
 }
 
@@ -88,7 +87,7 @@ impl Runner<'_> {
                 self.aim.aliases.assign(&planned.leader, &servers[leader]);
             }
         }
-        if !planned.step.is_empty() && planned.kind != FaultKind::PauseClient && planned.moment().is_none() {
+        if waits_for_line(planned) {
             fault.step.clear();
             if let Some((node, step)) = self.await_step(planned)? {
                 step.text().clone_into(&mut fault.step);
@@ -175,7 +174,8 @@ impl Runner<'_> {
             _ => (&named[..], 4 * timeout, 1),
         };
         let mut to_skip = self.aim.rng.below(most_skipped);
-        self.aim.waits += 1;
+        let is_named = !patterns.is_empty();
+        self.aim.steps.awaited += usize::from(is_named);
         let deadline = Instant::now() + limit;
         let mut wait = self.begin_step_wait(planned);
         while Instant::now() < deadline {
@@ -185,7 +185,7 @@ impl Runner<'_> {
                     continue;
                 }
                 if to_skip == 0 {
-                    self.aim.steps_seen += 1;
+                    self.aim.steps.met += usize::from(is_named);
                     self.aim.rarity.mark_tried(&step.1);
                     return Ok(Some(step));
                 }
@@ -257,7 +257,6 @@ fn reason_not_to_lead(mut process: Process) -> Option<String> {
 
 const NO_LEADER: &str = "No command `role` succeeded with `leader`, `primary` or `master` as its first word, so the \
                          faults hit random nodes.";
-const NO_STEP: &str = "No node logged one of the `steps` while a fault waited for it.";
 const MOMENTS: &str = " Only a crash can wait for the steps `before a sync`, `after a sync`, `before a rename` and \
                        `after a rename`.";
 /// The timeouts for which a fault waits until the system completes updates.

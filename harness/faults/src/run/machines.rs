@@ -1,7 +1,7 @@
 //! The disk and clock faults, and the nodes that stop because of them.
 
 use super::{Runner, Stop};
-use crate::gaps::{OUTSIDE_DATA, UNRELIABLE_TRACING};
+use crate::gaps::{OUTSIDE_DATA, REFUSED_IO, UNMOVED_TIMER, UNRELIABLE_TRACING};
 use crate::machine::Machine;
 use crate::record::{Death, InjectedFault};
 use crate::verdict::seconds;
@@ -146,9 +146,9 @@ impl<'a> Runner<'a> {
         Ok(has_acted)
     }
 
-    /// Adds the notes about the machines, and returns the gaps for what they could not follow.
-    pub(super) fn remark_on_machines(&mut self) -> Vec<Gap> {
-        let (mut unfollowed, mut outside) = (Vec::new(), Vec::new());
+    /// Returns the gaps for what the machines could not follow.
+    pub(super) fn gaps_of_machines(&self) -> Vec<Gap> {
+        let [mut unfollowed, mut outside, mut timers, mut refused] = [const { Vec::new() }; 4];
         for (name, machine) in self.machines(&self.test.nemesis.servers) {
             let remarks = machine.remarks();
             if let Some(reason) = remarks.unfollowed {
@@ -158,15 +158,20 @@ impl<'a> Runner<'a> {
                 outside.push(format!("{name} has synced {}, which is not in its directory", file.display()));
             }
             if let Some(error) = machine.timer_error() {
-                self.notes.push(format!("A timerfd of {name} has not followed a clock jump: {error}."));
+                timers.push(format!("a timerfd of {name} has not followed a clock jump: {error}"));
             }
             for call in remarks.refused {
-                self.notes.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be traced."));
+                refused.push(format!("{name} got `ENOSYS` from `{call}`, since such I/O cannot be traced"));
             }
         }
 
-        let kinds = [(UNRELIABLE_TRACING, unfollowed), (OUTSIDE_DATA, outside)].into_iter();
-        kinds.filter(|(_, reasons)| !reasons.is_empty()).map(|(kind, reasons)| kind.gap(reasons.join("; "))).collect()
+        let kinds =
+            [(UNRELIABLE_TRACING, unfollowed), (OUTSIDE_DATA, outside), (UNMOVED_TIMER, timers), (REFUSED_IO, refused)];
+        kinds
+            .into_iter()
+            .filter(|(_, reasons)| !reasons.is_empty())
+            .map(|(kind, reasons)| kind.gap(reasons.join("; ")))
+            .collect()
     }
 
     /// Returns whether the damaged nodes would still be a minority with one more.

@@ -242,9 +242,24 @@ def attempt(name: str, call: Callable[[], object]) -> None:
     print("attempt", name, result, flush=True)
 
 
-def uring() -> str:
-    libc.syscall(425, 1, ctypes.create_string_buffer(120))
+def uring(entries: int = 1) -> str:
+    libc.syscall(425, entries, ctypes.create_string_buffer(120))
     return errno.errorcode[ctypes.get_errno()]
+
+
+def large_ring() -> str:
+    return uring(256)
+
+
+def libuv_epoll(entries: int = 256) -> str:
+    with open("libuv.so.1", "w+b", buffering=0) as library:
+        library.write(b"x")
+        with mmap.mmap(library.fileno(), 1, access=mmap.ACCESS_COPY):
+            return uring(entries)
+
+
+def libuv_files() -> str:
+    return libuv_epoll(64)
 
 
 def signals() -> str:

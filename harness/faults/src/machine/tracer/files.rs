@@ -169,6 +169,7 @@ impl Call<'_> {
                 Ok(Answer::Pass)
             }
             libc::SYS_sendmsg => self.send(second),
+            libc::SYS_io_uring_setup if self.is_ring_for_epoll(first) => Ok(Answer::Return(-i64::from(libc::ENOSYS))),
             libc::SYS_io_uring_setup => Ok(self.refuse("io_uring_setup")),
             libc::SYS_io_setup => Ok(self.refuse("io_setup")),
             _ if ATTRIBUTES_BY_DESCRIPTOR.contains(&number) => self.touch(&self.descriptor(first)),
@@ -244,6 +245,14 @@ impl Call<'_> {
             return Err(io::Error::other("a process with a file in the mode O_DSYNC has sent a descriptor to another"));
         }
         Ok(Answer::Pass)
+    }
+
+    /// Returns whether a ring with this number of entries is the one in which libuv batches calls of `epoll_ctl`. Each
+    /// program for Node.js asks for it, and uses its files in the same way without it. libuv's ring for files has 64.
+    fn is_ring_for_epoll(&self, entries: u64) -> bool {
+        const EPOLL_ENTRIES: u64 = 256;
+
+        entries == EPOLL_ENTRIES && proc::uses_libuv(self.thread)
     }
 
     fn refuse(&mut self, name: &'static str) -> Answer {

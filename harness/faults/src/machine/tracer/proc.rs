@@ -94,6 +94,12 @@ pub(super) fn status(thread: Thread) -> io::Result<Status> {
     Status::from_buf_read(read(thread, "status")?.as_bytes()).map_err(io::Error::other)
 }
 
+/// Returns whether a thread's process has loaded libuv, or is Node.js, which contains it.
+pub(super) fn uses_libuv(thread: Thread) -> bool {
+    read(thread, "maps")
+        .is_ok_and(|maps| maps.lines().any(|line| line.ends_with("/node") || line.contains("/libuv.so")))
+}
+
 /// Reads one of a thread's files, and replaces the bytes that are not UTF-8.
 pub(super) fn read(thread: Thread, name: &str) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&fs::read(format!("/proc/{}/{name}", thread.0))?).into_owned())
