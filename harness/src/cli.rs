@@ -14,6 +14,7 @@ mod exit;
 mod explore;
 #[cfg(all(feature = "faults", unix))]
 mod faults;
+mod gaps;
 mod guided;
 mod help;
 mod history;
@@ -168,7 +169,7 @@ fn execute(session: &mut Session<'_>, command: Option<Command>, added: &Added) -
         Some(Command::Conform(options)) => conform::run(session, &options),
         Some(Command::Mutants { targets, guided: true }) => guided::run(session, &targets),
         Some(Command::Mutants { targets, guided: false }) => mutants::run(session, &targets),
-        Some(Command::Replay { counterexample }) => replay::run(session, &counterexample),
+        Some(Command::Replay { counterexample, gaps }) => replay::run(session, &counterexample, &gaps.accepted()),
         Some(Command::Pin { counterexample, corpus }) => pin::run(session, &counterexample, corpus.as_deref()),
         Some(Command::Explore(options)) => explore::run(session, &options),
         Some(Command::Bench(options)) => bench::run(session, &options),

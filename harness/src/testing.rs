@@ -27,7 +27,7 @@ use crate::cli::trace::MOST_STATES;
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
-use proofmark_conform::gaps::{self, Accepted};
+use proofmark_conform::gaps::{self, Accepted, Gap};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::steps::Protocol;
@@ -134,7 +134,13 @@ impl Checks {
 
         let case = || entry.case(Some(bound), &[], None);
         let is_trusted = |property: &str| case().is_ok_and(|case| case.subject.model().trusts_boundary(property));
-        if let Err(refusal) = self.accepted.check(&verdict::gaps(judgement, &is_trusted)) {
+        self.require_accepted(&title, &verdict::gaps(judgement, &is_trusted));
+    }
+
+    /// Panics unless all these gaps are accepted. `title` names what was checked.
+    #[track_caller]
+    fn require_accepted(&self, title: &str, gaps: &[Gap]) {
+        if let Err(refusal) = self.accepted.check(gaps) {
             panic!("{title} is {}: {}\n{METHODS}", refusal.verdict.name(), plain_lines(&refusal.text));
         }
     }
@@ -187,6 +193,7 @@ pub fn conform<S: Linked>() {
 #[track_caller]
 fn conform_system(checks: &Checks, system: &SystemEntry) {
     let name = system.name;
+    let checks = checks.clone().accept(system.accepted_gaps.iter().map(|(gap, _)| *gap));
     let next = in_a_program("system", &format!("conform {name}"));
     let bounds = system.cluster.bounds.iter().filter(|bound| bound.profile == Profile::Ci);
     let mut explored = Vec::new();
@@ -216,6 +223,9 @@ fn conform_system(checks: &Checks, system: &SystemEntry) {
         accept_link(result, &report.join("\n"));
     }
     accept_link(&in_turn(name, || system.links.drive(&plan, &())), &next);
+
+    let unjudged: Vec<_> = of_runs.iter().filter_map(|(found, _)| gaps::link::of_runs(found)).collect();
+    checks.require_accepted(name, &unjudged);
 }
 
 /// Checks a recorded trace as `proofmark trace` does, in the same formats. The events may be spread over several files.
@@ -251,9 +261,7 @@ fn check_trace(checks: &Checks, registry: &Registry, model: &str, files: &[impl 
         let case = case.map_err(|error| error.to_string())?;
         follow(registry, &case, &inputs, options).map_err(|error| error.to_string())
     });
-    if let Err(refusal) = checks.accepted.check(&gaps::trace::of(&judged)) {
-        panic!("the trace of {model} is {}: {}\n{METHODS}", refusal.verdict.name(), plain_lines(&refusal.text));
-    }
+    checks.require_accepted(&format!("the trace of {model}"), &gaps::trace::of(&judged));
     if let Some(skipped) = &judged.skipped {
         eprintln!("note: {skipped}");
     }

@@ -88,6 +88,8 @@ fn registry(version: &str) -> Registry {
         "fixed" => registry.driver("counter", "A counter", || counter(SMALL, |_| 0)),
         "smaller" => registry.driver("counter", "A counter", || counter(Counter { limit: 1, ..SMALL }, |_| 0)),
         "excluded" => registry.driver("counter", "A counter", || broken().exclude(|action| *action == Action::Reset)),
+        "unseen" => registry
+            .driver("counter", "A counter", || counter(SMALL, |_| 0).internal(|action| *action == Action::Reset)),
         _ => registry
             .driver("panics", "", || counter(SMALL, |_| 0).exclude(|_| panic!("no selection")))
             .driver("sound", "A counter", || counter(SMALL, |_| 0))
@@ -157,6 +159,15 @@ const COMMAND: &str = "DRIVERS_COMMAND";
 fn assert_contains(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} is missing in:\n{text}");
+    }
+}
+
+#[test]
+fn the_command_line_accepts_the_gaps_of_a_driver() {
+    let project = Project::new();
+    for command in ["conform counter", "verify"] {
+        assert_contains(&project.run("unseen", command, 21), &["unseen-internal:Reset"]);
+        assert_contains(&project.run("unseen", &format!("{command} --accept unseen-internal:Reset"), 0), &["accepted"]);
     }
 }
 

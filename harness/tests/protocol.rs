@@ -5,15 +5,15 @@
 
 use proofmark_harness::cli::main_with_arguments;
 use proofmark_harness::links::{Link, Plan};
-use proofmark_harness::node::{Never, NodeId};
+use proofmark_harness::node::{Never, NodeId, Time};
 use proofmark_harness::registry::Registry;
-use proofmark_harness::steps::{Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
-use proofmark_harness::testing::conform_protocol;
-use proofmark_harness::vocabulary::{ConstantError, Constants};
+use proofmark_harness::steps::{self, Cluster, Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
+use proofmark_harness::testing::{Checks, conform_protocol};
+use proofmark_harness::vocabulary::{ConstantError, Constants, Temporal};
 use stateright::{Model, Property};
-use std::env;
 use std::panic::catch_unwind;
-use std::process::{Command, ExitCode};
+use std::process::{self, Command, ExitCode};
+use std::{env, fs, thread};
 use unchanged::link::PrimaryBackup;
 use unchanged::model::{Action, Design, State};
 use unchanged::replica::{BACKUP, Message, PRIMARY, Replica, Request};
@@ -246,6 +246,62 @@ impl<const MISTAKE: u8> Protocol for Mistaken<MISTAKE> {
     }
 }
 
+/// The project's link with two gaps, of which it accepts one. The boundary leaves a property partly tested, and the
+/// model has no room for the second write.
+#[derive(Clone)]
+struct Narrow;
+
+impl Protocol for Narrow {
+    type Core = Replica;
+    type Model = Described<Design>;
+    type Bug = Never;
+
+    const NAME: &str = "narrow";
+    const ACCEPTED_GAPS: &[(&str, &str)] = &[("partly-tested:stays ordered", "the versions have no end")];
+
+    fn new(_: &Constants, _: Option<Never>) -> Result<Self, ConstantError> {
+        Ok(Self)
+    }
+
+    fn model(&self) -> Described<Design> {
+        Described(Design)
+    }
+
+    fn scenario(&self) -> Scenario<Replica> {
+        Unnumbered::<false>.scenario()
+    }
+
+    fn holds(&self, state: &mut State, id: NodeId, node: &Node<Replica>) {
+        PrimaryBackup.holds(state, id, node);
+    }
+
+    fn sends(&self, state: &mut State, sent: &Envelope<Message>) {
+        PrimaryBackup.sends(state, sent);
+    }
+
+    fn explanations(&self, from: &State, event: &Event<Replica>, sent: &[Envelope<Message>]) -> Vec<Vec<Action>> {
+        PrimaryBackup.explanations(from, event, sent)
+    }
+
+    fn fitted(
+        &self,
+        _: Time,
+        before: &Node<Replica>,
+        _: &Event<Replica>,
+        _: &Node<Replica>,
+        _: &[Envelope<Message>],
+    ) -> Option<Self> {
+        before.core().is_none_or(|replica| replica.version <= 1).then_some(Self)
+    }
+
+    fn properties(&self) -> Vec<Temporal<Cluster<Self>>> {
+        let is_ordered = |_: &Cluster<Self>, state: &steps::State<Replica>| {
+            state.nodes().filter_map(Node::core).all(|replica| replica.committed <= replica.version)
+        };
+        ["stays ordered", "settles"].map(|name| Temporal::eventually_always(name, is_ordered, Vec::new())).into()
+    }
+}
+
 fn failure(check: fn()) -> String {
     *catch_unwind(check).expect_err("the check passes").downcast().unwrap()
 }
@@ -309,6 +365,48 @@ fn a_link_that_the_system_lacks_is_refused() {
         let output = child.output().unwrap();
         let printed = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success() && printed.contains(&format!("{error} client histories")), "{output:?}");
+    }
+}
+
+#[test]
+fn the_gaps_of_links_fail_a_test_unless_they_are_accepted() {
+    let said = failure(conform_protocol::<Narrow>);
+    assert!(said.contains(r#"add `.accept(["partly-tested:settles"])`"#), "{said}");
+    let said = failure(|| Checks::new().accept(["partly-tested"]).conform_protocol::<Narrow>());
+    assert!(said.contains(r#"add `.accept(["unjudged-steps"])`"#), "{said}");
+    Checks::new().accept(["partly-tested:settles", "unjudged-steps"]).conform_protocol::<Narrow>();
+}
+
+#[test]
+fn the_gaps_of_links_fail_a_command_unless_they_are_accepted() {
+    if let Ok(command) = env::var("COMMAND_WITH_GAPS") {
+        let arguments: Vec<_> = ["toy"].into_iter().chain(command.split(' ')).collect();
+        let code = main_with_arguments(Registry::new().protocol::<Narrow>(), &arguments);
+        process::exit((0..=u8::MAX).find(|number| ExitCode::from(*number) == code).unwrap().into());
+    }
+    let here = tempfile::tempdir().unwrap();
+    let run = |command: &str, code: i32| {
+        let mut child = Command::new(env::current_exe().unwrap());
+        child.args([thread::current().name().unwrap(), "--exact", "--nocapture"]);
+        let output = child.env("COMMAND_WITH_GAPS", command).current_dir(&here).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{command}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+
+    for command in ["conform narrow", "conform narrow --format json", "verify narrow --profile quick --quiet"] {
+        let printed = run(&format!("{command} --junit results.xml"), 20);
+        for text in [printed, fs::read_to_string(here.path().join("results.xml")).unwrap()] {
+            let has_both = text.contains("--accept partly-tested:settles`") && text.contains("--accept unjudged-steps");
+            assert!(has_both && !text.contains("partly-tested:stays"), "{command}: {text}");
+        }
+        let printed = run(&format!("{command} --accept partly-tested:settles --accept unjudged-steps"), 0);
+        assert!(printed.contains("only partly tested, since the versions have no end"), "{command}: {printed}");
+    }
+
+    run("conform narrow --seed 1 --record run.jsonl --accept unjudged-steps", 0);
+    for command in ["conform --trace run.jsonl", "replay run.jsonl"] {
+        assert!(run(command, 20).contains("--accept unjudged-steps"));
+        run(&format!("{command} --accept unjudged-steps"), 0);
     }
 }
 

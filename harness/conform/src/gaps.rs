@@ -1,4 +1,4 @@
-//! The gaps of recorded histories and traces.
+//! The gaps of recorded histories, traces, links and pins.
 
 pub use proofmark_child::internal::gaps::{Accepted, Gap, Kind, Refusal, Spelling};
 
@@ -85,5 +85,44 @@ pub mod trace {
             assumptions.map(|(name, clause)| ASSUMPTION.gap_of(name, format!("the check assumed that {clause}")));
         let skipped = result.skipped.iter().map(|skipped| SKIPPED_LINES.gap(format!("the check {skipped}")));
         steps.chain(assumptions).chain(skipped).collect()
+    }
+}
+
+/// The gaps of the links of a system.
+pub mod link {
+    use super::Gap;
+    use crate::outcome::{ConformVerdict, Conformance, UNJUDGED};
+    use proofmark_check::text::count;
+
+    proofmark_child::gap_kinds! {
+        UNJUDGED_STEPS = "unjudged-steps", Incomplete,
+            "`Protocol::fitted` found them beyond the model's range. Widen that range, or shift their numbers into it.";
+    }
+
+    /// Returns the gap of simulated runs that conform. They are a sample, so it is enough that most steps were judged.
+    pub fn of_runs(found: &Conformance) -> Option<Gap> {
+        unjudged_steps(found, found.steps / 2)
+    }
+
+    /// Returns the gap of a recorded trace that conforms. Each of its steps must be judged.
+    pub fn of_trace(found: &Conformance) -> Option<Gap> {
+        unjudged_steps(found, 0)
+    }
+
+    fn unjudged_steps(found: &Conformance, allowed: u64) -> Option<Gap> {
+        let unjudged = *found.left_out.get(UNJUDGED)?;
+        if found.verdict != ConformVerdict::Ok || unjudged <= allowed {
+            return None;
+        }
+        let (unjudged, all) = (count(unjudged), count(found.steps));
+        Some(UNJUDGED_STEPS.gap(format!("the check skipped {unjudged} of {all} steps")))
+    }
+}
+
+/// The gaps of a stored counterexample.
+pub mod pin {
+    proofmark_child::gap_kinds! {
+        UNMATCHED_ACTION = "unmatched-action", Incomplete,
+            "Rename the action in the file too, or remove the file if the model no longer has it.";
     }
 }

@@ -8,8 +8,12 @@ use crate::sim::{Fault, FaultCounts};
 use proofmark_check::internal::compact;
 use proofmark_check::text::count;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
+use proofmark_check::{LEFT, PENDING};
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The entry of [`Conformance::left_out`] for the steps of the code that were not compared with the model.
+pub(crate) const UNJUDGED: &str = "the model has no room for numbers this large";
 
 /// Result of one link for one system. Serialised, it is a line of `conform --format json`.
 #[derive(Clone, Debug, Serialize)]
@@ -141,7 +145,8 @@ impl Conformance {
     pub fn of_clusters(system: &str, judgements: &[Judgement]) -> Self {
         let mut witnessed: BTreeMap<&'static str, u64> = BTreeMap::new();
         for property in judgements.iter().flat_map(|judgement| &judgement.properties) {
-            for (&kind, count) in &property.witnessed {
+            // The counts of a liveness property are of states, and not of actions.
+            for (&kind, count) in property.witnessed.iter().filter(|(kind, _)| ![PENDING, LEFT].contains(kind)) {
                 *witnessed.entry(kind).or_default() += count;
             }
         }

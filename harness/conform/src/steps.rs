@@ -73,6 +73,8 @@ pub trait Protocol: Clone + Send + Sync + 'static {
 
     /// The kinds of the model's actions that the code does not have, each with the reason.
     const ABSENT: &'static [(&'static str, &'static str)] = &[];
+    /// The names of the gaps that the links of this protocol may have, each with the reason.
+    const ACCEPTED_GAPS: &'static [(&'static str, &'static str)] = &[];
     /// The names of the properties that [`Self::judge_run`] checks. If there are none, that method is not called.
     const RUN_PROPERTIES: &'static [&'static str] = &[];
     /// Whether guided runs kill its mutants sooner than consecutive seeds do, which `mutants --guided` measures. If so,
@@ -167,9 +169,11 @@ pub trait Protocol: Clone + Send + Sync + 'static {
     /// Returns a copy of the protocol whose mapping suits one step. Override it if the model stores small numbers, so
     /// that the terms or indices of a long run must be shifted into their range.
     ///
-    /// `None` means that the step exceeds the range. A simulated run counts it as undecided, and an exhaustive search
-    /// ends with an error. `now` is the node's clock in simulated runs of a scenario that
-    /// [relies on clocks](Scenario::relies_on_clocks), and zero otherwise.
+    /// `None` means that the step exceeds the range. An exhaustive search then ends with an error. Trace validation
+    /// skips the step, and has the gap `unjudged-steps` if it skips most simulated steps, or any of a recorded trace.
+    ///
+    /// `now` is the node's clock in simulated runs of a scenario that [relies on clocks](Scenario::relies_on_clocks),
+    /// and zero otherwise.
     fn fitted(
         &self,
         now: Time,

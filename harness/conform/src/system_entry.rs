@@ -1,6 +1,7 @@
 //! A system with its types erased, as an entry of a registry.
 
 use crate::cluster::Cluster;
+use crate::gaps::{Accepted, Gap, Refusal};
 use crate::interleave::{self, Interleavings};
 use crate::links::{CodeMutant, Link, Linked, Links, links_of};
 use crate::steps::{self, Protocol};
@@ -20,6 +21,8 @@ pub struct SystemEntry {
     pub links: Box<dyn Links>,
     /// The cases of its concurrent code, if it has any.
     pub interleavings: Option<&'static dyn Interleavings>,
+    /// The names of the gaps that it accepts, each with the reason.
+    pub accepted_gaps: &'static [(&'static str, &'static str)],
 }
 
 impl SystemEntry {
@@ -29,7 +32,14 @@ impl SystemEntry {
         let cluster = cluster_entry(S::NAME, S::ABOUT, (S::constants(), S::bounds()), S::MUTANTS, |constants, bug| {
             Ok(Box::new(Arc::new(Cluster::of(S::new(constants, bug)?))))
         });
-        Self { name: S::NAME, about: S::ABOUT, cluster, links: links_of::<S>(), interleavings: S::interleavings() }
+        Self {
+            name: S::NAME,
+            about: S::ABOUT,
+            cluster,
+            links: links_of::<S>(),
+            interleavings: S::interleavings(),
+            accepted_gaps: &[],
+        }
     }
 
     /// Returns the entry of a protocol's code that is checked step by step.
@@ -38,13 +48,38 @@ impl SystemEntry {
         let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
             Ok(Box::new(Arc::new(steps::Cluster::of(P::new(constants, bug)?))))
         });
-        Self { name: P::NAME, about: P::ABOUT, cluster, links: steps::links_of::<P>(), interleavings: None }
+        Self {
+            name: P::NAME,
+            about: P::ABOUT,
+            cluster,
+            links: steps::links_of::<P>(),
+            interleavings: None,
+            accepted_gaps: P::ACCEPTED_GAPS,
+        }
     }
 
     /// The links that it has, in order.
     pub fn own_links(&self) -> Vec<Link> {
         let of_cases = self.interleavings.map(|_| Link::Interleavings);
         self.links.offered().into_iter().chain(of_cases).collect()
+    }
+
+    /// Requires that the system or the user accepts each of these gaps. Returns a line about each.
+    ///
+    /// # Errors
+    /// If one is not accepted.
+    pub fn check_gaps(&self, gaps: &[Gap], by_user: &Accepted) -> Result<Vec<String>, Refusal> {
+        let mut accepted = by_user.clone();
+        accepted.extend(self.accepted_gaps.iter().map(|(name, _)| *name));
+        let with_reason = |(line, gap): (String, &Gap)| match self
+            .accepted_gaps
+            .iter()
+            .find(|(name, _)| *name == gap.kind().name || *name == gap.name())
+        {
+            Some((_, reason)) => format!("{line}, since {reason}"),
+            None => line,
+        };
+        Ok(accepted.check(gaps)?.into_iter().zip(gaps).map(with_reason).collect())
     }
 
     /// The cases of its concurrent code.

@@ -47,7 +47,7 @@ pub fn files(directory: &Path) -> Vec<PathBuf> {
 ///
 /// # Errors
 /// If the file is damaged, names what the registry does not have, or has a property that no behaviour can violate; if
-/// one of its actions no longer exists; or if judging it would take too long.
+/// one of its actions cannot be found; or if judging it would take too long.
 pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError> {
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));
@@ -63,9 +63,11 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError
         };
     }
     match pin::judge(registry, &saved, &case).map_err(refused)? {
-        Pin::Judged(Status::Passes { .. }) => Ok(PinnedResult::Holds),
+        Pin::Judged(Status::Passes { reservation: None }) => Ok(PinnedResult::Holds),
         Pin::Judged(Status::Fails(why)) => Ok(PinnedResult::Fails { property: saved.property, kind: saved.kind, why }),
-        Pin::Judged(Status::Stale(why) | Status::Undecided(why)) => Err(refused(InputError::new(why))),
+        Pin::Judged(Status::Stale(why) | Status::Undecided(why) | Status::Passes { reservation: Some(why) }) => {
+            Err(refused(InputError::new(why)))
+        }
         Pin::Blind(why) => Ok(PinnedResult::Blind(why)),
     }
 }

@@ -54,8 +54,8 @@ pub struct Report {
     pub models: BTreeMap<String, String>,
     /// The details of each driver that ran, by its name.
     pub drivers: BTreeMap<String, DriverDetails>,
-    /// The text about the gaps that a trace has left open, by the name of its model.
-    pub gaps: BTreeMap<String, String>,
+    /// The text about the gaps that a link has left open, by the name of its system or model, and the link.
+    pub gaps: BTreeMap<(String, Link), String>,
     /// The checks that the options of the run have excluded, such as `3 larger bounds`.
     pub left_out: Vec<String>,
     /// Remarks that qualify the results. Each format shows all of them.

@@ -78,6 +78,8 @@ pub(super) enum Command {
         /// ID of a stored counterexample, or a file: a counterexample, an ITF or recorded trace, a script
         #[arg(value_name = "FILE|ID")]
         counterexample: OsString,
+        #[command(flatten)]
+        gaps: Gaps,
     },
     /// Copy a counterexample to corpus/, where `verify` runs it as a regression test
     Pin {
@@ -178,6 +180,8 @@ pub(super) struct Conform {
     /// Validate recorded traces instead; the first line of each names its system
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["link", "seeds", "seed", "set", "mutant", "all"])]
     pub(super) trace: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(super) gaps: Gaps,
 }
 
 /// The arguments of `trace`.
@@ -240,9 +244,7 @@ pub(super) struct Gaps {
 
 impl Gaps {
     pub(super) fn accepted(&self) -> Accepted {
-        let mut accepted = Accepted::new(Spelling::Flag);
-        accepted.extend(self.accept.iter().map(String::as_str));
-        accepted
+        accepting(&self.accept)
     }
 }
 
@@ -451,6 +453,13 @@ impl Check {
 /// Returns the options of a search where the command line gives none. A time limit of the run is one of the search.
 pub(super) fn defaults() -> Options {
     Options { memory: memory::safe_share(), timeout: interrupt::left(), ..Options::default() }
+}
+
+/// Returns the gaps that the values of `--accept` name.
+pub(super) fn accepting(names: &[String]) -> Accepted {
+    let mut accepted = Accepted::new(Spelling::Flag);
+    accepted.extend(names.iter().map(String::as_str));
+    accepted
 }
 
 /// Returns an option with its value as it is typed in a shell.

@@ -44,9 +44,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     }
     session.limits = args.limits();
     session.exact = args.exact;
-    session.accepted = Some(args.gaps.accepted());
 
     let options = args.options();
+    let accepted = args.gaps.accepted();
     let large = args.scale.option().map(|_| Large::connect(&args.scale, &options)).transpose();
     if large.is_err() && interrupt::by_user() {
         return Ok(exit::INTERRUPTED);
@@ -64,7 +64,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
             session.out.line("");
         }
         done += 1;
-        let checked = session.run_check(row, case, |watch| match (&mut large, args.walks()) {
+        let checked = session.run_check(row, case, Some(&accepted), |watch| match (&mut large, args.walks()) {
             (Some(large), _) => large.check(case, &options, watch),
             (None, Some(walks)) => simulate::check(case, &options, &walks, watch),
             (None, None) => in_memory(case, &options, watch),

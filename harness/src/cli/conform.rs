@@ -1,13 +1,14 @@
 //! `conform`: checks code against its model.
 
-use super::args::{Conform, defaults};
+mod refinement;
+
+use super::args::Conform;
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, cases, drivers, exit, guided, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, drivers, exit, gaps, guided, interrupt, panics, services};
 use anstyle::Style;
-use proofmark_check::verdict::{Judgement, Verdict};
-use proofmark_check::{Options, counterexample_file};
+use proofmark_conform::gaps::{Accepted, Refusal, link};
 use proofmark_conform::interleave::limits;
 use proofmark_conform::links::{Link, Links, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -74,8 +75,9 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if let (Some(file), Some(seed)) = (&args.record, args.seed) {
         record(session, &planned, seed, file)?;
     }
-    let (code, _) = conform(session, &planned, Shown::Each);
-    let code = exit::worse(code, drivers::conform(session, &drivers, Shown::Each));
+    let accepted = args.gaps.accepted();
+    let (code, _) = conform(session, &planned, Shown::Each, &accepted);
+    let code = exit::worse(code, drivers::conform(session, &drivers, Shown::Each, &accepted));
     let code = exit::worse(code, services::conform(session, &suites)?);
     let all = !interrupt::requested();
     if !all {
@@ -196,23 +198,33 @@ impl<'a> Planned<'a> {
 }
 
 /// Runs the links of each system and prints their results. Returns the worst exit code, and whether all were run.
-pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>], shown: Shown) -> (u8, bool) {
+pub(super) fn conform(
+    session: &mut Session<'_>,
+    planned: &[Planned<'_>],
+    shown: Shown,
+    accepted: &Accepted,
+) -> (u8, bool) {
     let mut code = exit::OK;
     for planned in planned {
         if !planned.links.is_empty() && !interrupt::requested() {
             show_model(session, planned.system);
         }
-        let judged = by_links(session, planned, shown);
+        let judged = by_links(session, planned, shown, accepted);
         code = exit::worse(code, session.attempt(judged).unwrap_or(exit::OK));
     }
     (session.with_failures(code), !interrupt::requested())
 }
 
 /// Judges one system by its links.
-fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Result<u8, Failure> {
+fn by_links(
+    session: &mut Session<'_>,
+    planned: &Planned<'_>,
+    shown: Shown,
+    accepted: &Accepted,
+) -> Result<u8, Failure> {
     let mut code = exit::OK;
     if planned.links.contains(&Link::Refinement) {
-        code = exit::worse(code, explore(session, planned, shown)?);
+        code = exit::worse(code, refinement::check(session, planned, shown, accepted)?);
     }
     let of_runs: Vec<_> = planned
         .links
@@ -228,7 +240,7 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         for (mut found, kept) in found {
             excuse_coverage(planned.depth, &mut found);
             let run = if session.json() { Vec::new() } else { failed_run(session, planned, &found)? };
-            code = exit::worse(code, store_and_print(session, (found, kept), shown)?);
+            code = exit::worse(code, store_and_print(session, planned.system, (found, kept), shown, accepted)?);
             for line in run {
                 session.out.line(format_args!("{:12}{}", "", plain_lines(&line)));
             }
@@ -238,13 +250,13 @@ fn by_links(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> R
         let watcher = session.watcher(planned.system.name.to_owned());
         let linkage = caught(planned.system, || planned.system.links.drive(&planned.plan, &watcher))?;
         drop(watcher);
-        code = exit::worse(code, store_and_print(session, linkage, shown)?);
+        code = exit::worse(code, store_and_print(session, planned.system, linkage, shown, accepted)?);
     }
     if planned.links.contains(&Link::Interleavings)
         && !interrupt::requested()
         && let Some(found) = cases::run(session, planned)?
     {
-        code = exit::worse(code, store_and_print(session, (found, None), shown)?);
+        code = exit::worse(code, store_and_print(session, planned.system, (found, None), shown, accepted)?);
     }
     Ok(code)
 }
@@ -284,69 +296,56 @@ fn caught<T>(system: &SystemEntry, judge: impl FnOnce() -> Result<T, InputError>
     }
 }
 
-/// Checks refinement by exploring the system's clusters.
-fn explore(session: &mut Session<'_>, planned: &Planned<'_>, shown: Shown) -> Result<u8, Failure> {
-    // Of broken code the first divergence is what is asked for, and it may have no end of states.
-    let options = |case: &Case| Options { fail_fast: true, symmetry: case.takes_symmetry(), ..defaults() };
-    let mut judgements: Vec<Judgement> = Vec::new();
-    for case in &planned.cases {
-        if interrupt::requested() {
-            break;
-        }
-        let judgement = session.explore(&planned.system.cluster, case, &options(case))?;
-        if !session.json() && !session.global.quiet && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
-            session.show_briefly(&judgement, 0, case);
-        }
-        judgements.push(judgement);
-    }
-    if judgements.len() < planned.cases.len() {
-        return Ok(exit::OK);
-    }
-    let mut found = Conformance::of_clusters(planned.system.name, &judgements);
-    let has_witness = found.witnessed.values().any(|&times| times > 0);
-    if has_witness && judgements.iter().all(|judgement| judgement.verdict == Verdict::Ok) {
-        excuse_coverage(planned.depth, &mut found);
-    }
-    let of_claims = judgements.iter().map(Judgement::exit_code).reduce(exit::worse).unwrap_or(exit::OK);
-    let system = planned.system;
-    let code = match found.verdict {
-        ConformVerdict::Incomplete | ConformVerdict::Violated => of_claims,
-        ConformVerdict::Ok | ConformVerdict::Vacuous => {
-            let watcher = session.watcher(system.links.model().to_owned());
-            caught(system, || system.links.check_model(&judgements, &mut found, &watcher))?;
-            code_of(found.verdict)
-        }
-        ConformVerdict::Diverged => exit::DIVERGED,
-    };
-    if let Some(divergence) = found.divergence.as_mut().filter(|divergence| divergence.explanation.is_none()) {
-        let kept =
-            judgements.iter().flat_map(counterexample_file::counterexamples).find(|(id, _)| *id == divergence.id);
-        divergence.explanation = caught(system, || Ok(kept.and_then(|(_, saved)| system.links.missing_step(&saved))))?;
-    }
-    record_link(session, found, shown)?;
-    Ok(code)
-}
-
 /// Stores the counterexample of a link, if it has one, and prints the link's result.
 fn store_and_print(
     session: &mut Session<'_>,
+    system: &SystemEntry,
     (found, kept): proofmark_conform::links::LinkResult,
     shown: Shown,
+    accepted: &Accepted,
 ) -> Result<u8, Failure> {
-    let code = code_of(found.verdict);
     if let Some((id, saved)) = kept {
         session.keep_one(&id, &saved);
     }
-    record_link(session, found, shown)?;
-    Ok(code)
+    let judged = system.check_gaps(link::of_runs(&found).as_slice(), accepted);
+    record_with_gaps(session, found, judged, shown)
 }
 
+/// Prints the result of a link that has no gaps, and keeps it for the reports.
 pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: Shown) -> Result<(), Failure> {
+    record_with_gaps(session, found, Ok(Vec::new()), shown).map(drop)
+}
+
+/// Prints the result of a link with the verdict on its gaps, and keeps both for the reports. Returns the exit code.
+fn record_with_gaps(
+    session: &mut Session<'_>,
+    mut found: Conformance,
+    judged: Result<Vec<String>, Refusal>,
+    shown: Shown,
+) -> Result<u8, Failure> {
+    #[derive(serde::Serialize)]
+    struct Line<'a> {
+        #[serde(flatten)]
+        found: &'a Conformance,
+        #[serde(skip_serializing_if = "<[_]>::is_empty")]
+        reservations: &'a [String],
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<&'a str>,
+    }
+    if judged.is_err() {
+        found.verdict = ConformVerdict::Incomplete;
+    }
     if session.json() {
-        session.json_line(&found)?;
+        let reason = judged.as_ref().err().map(|refusal| refusal.text.as_str());
+        session.json_line(&Line { found: &found, reservations: judged.as_deref().unwrap_or_default(), reason })?;
     } else {
         print_link(session, &found, shown);
     }
+    match judged {
+        Ok(lines) => gaps::report_accepted(session, &found, &lines),
+        Err(refusal) => gaps::report_refusal(session, &found, refusal),
+    }
+
     if shown == Shown::Each {
         let title = format!("{}, {}", found.system, found.link.name());
         let limits = limits(&found.cases).into_iter().map(|limit| format!("limit of {limit}"));
@@ -354,8 +353,9 @@ pub(super) fn record_link(session: &mut Session<'_>, found: Conformance, shown: 
             session.report.add_reservation_about(&found.system, format!("in {title}: {clause}"));
         }
     }
+    let code = code_of(found.verdict);
     session.remember_conformance(found);
-    Ok(())
+    Ok(code)
 }
 
 pub(super) fn print_link(session: &mut Session<'_>, found: &Conformance, shown: Shown) {
@@ -390,7 +390,7 @@ fn traces(session: &mut Session<'_>, args: &Conform) -> CommandResult {
             )));
         }
         show_model(session, system);
-        code = exit::worse(code, judge_trace(session, system, path, &text)?);
+        code = exit::worse(code, judge_trace(session, system, path, &text, &args.gaps.accepted())?);
     }
     session.write_reports(None);
     Ok(code)
@@ -407,15 +407,15 @@ pub(super) fn judge_trace(
     system: &SystemEntry,
     path: &Path,
     text: &str,
+    accepted: &Accepted,
 ) -> Result<u8, Failure> {
     let shown = path.display().to_string();
     let found = match panics::catch(|| system.links.validate(&shown, text)) {
         Ok(judged) => judged.map_err(|error| Failure::Usage(error.to_string()))?,
         Err(panicked) => return Err(Failure::Internal(format!("while judging {shown}: {panicked}"))),
     };
-    let code = code_of(found.verdict);
-    record_link(session, found, Shown::Each)?;
-    Ok(code)
+    let judged = system.check_gaps(link::of_trace(&found).as_slice(), accepted);
+    record_with_gaps(session, found, judged, Shown::Each)
 }
 
 /// Writes the trace of a seed's run.

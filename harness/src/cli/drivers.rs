@@ -11,6 +11,7 @@ use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{Progress, Watch};
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links;
 use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
 use proofmark_export::RunView;
@@ -61,8 +62,9 @@ impl<'a> Plan<'a> {
     }
 
     /// Builds a driver with the options of the command line.
-    fn link(&self, entry: &DriverEntry, is_exact: bool) -> Link {
+    fn link(&self, entry: &DriverEntry, is_exact: bool, accepted: &Accepted) -> Link {
         let mut link = entry.link();
+        link.config = link.config.accept(accepted.names());
         link.options.seed = self.seed.unwrap_or(link.options.seed);
         if let Some(limit) = self.max_threads {
             // A driver may have one thread because its runs share a port, so the number is never raised.
@@ -77,20 +79,26 @@ impl<'a> Plan<'a> {
 }
 
 /// Runs the drivers, prints their results, and returns the worst exit code.
-pub(super) fn conform(session: &mut Session<'_>, plan: &Plan<'_>, shown: Shown) -> u8 {
+pub(super) fn conform(session: &mut Session<'_>, plan: &Plan<'_>, shown: Shown, accepted: &Accepted) -> u8 {
     let mut code = exit::OK;
     for entry in plan.entries.iter().take_while(|_| !interrupt::requested()) {
-        let ended = run(session, plan, entry, shown);
+        let ended = run(session, plan, entry, shown, accepted);
         code = exit::worse(code, session.attempt(ended).unwrap_or(exit::OK));
     }
     session.with_failures(code)
 }
 
-fn run(session: &mut Session<'_>, plan: &Plan<'_>, entry: &DriverEntry, shown: Shown) -> CommandResult {
+fn run(
+    session: &mut Session<'_>,
+    plan: &Plan<'_>,
+    entry: &DriverEntry,
+    shown: Shown,
+    accepted: &Accepted,
+) -> CommandResult {
     let name = entry.name;
     let internal = |panic| Failure::Internal(format!("while running {name}: {panic}"));
     let start = Instant::now();
-    let link = panics::catch(|| plan.link(entry, session.exact)).map_err(internal)?;
+    let link = panics::catch(|| plan.link(entry, session.exact, accepted)).map_err(internal)?;
     let outcome = panics::catch(|| link.run(&StepWatcher(session.watcher(name.to_owned())))).map_err(internal)?;
     let outcome = outcome.map_err(|error| Failure::Usage(format!("{name}: {error}")))?;
 
@@ -120,7 +128,8 @@ fn run(session: &mut Session<'_>, plan: &Plan<'_>, entry: &DriverEntry, shown: S
 fn record_check(session: &mut Session<'_>, judgement: &Judgement) -> Result<(), Failure> {
     let entry = session.registry.find(&judgement.model)?;
     let Some(case) = session.case(entry, None, &[], None)? else { return Ok(()) };
-    let (judgement, extra) = session.run_check(entry, &case, |_| Ok((judgement.clone(), Extra::default())))?;
+    // The gaps of the model are among those of its driver.
+    let (judgement, extra) = session.run_check(entry, &case, None, |_| Ok((judgement.clone(), Extra::default())))?;
 
     if session.json() || session.global.quiet || judgement.verdict != verdict::Verdict::Ok {
         return session.show(&judgement, &extra, None);

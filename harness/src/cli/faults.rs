@@ -7,6 +7,7 @@ use super::trace::MOST_STATES;
 use super::{CommandResult, Failure, exit, interrupt};
 use proofmark_check::memory;
 use proofmark_conform::external_trace::TraceOptions;
+use proofmark_conform::gaps::{self, Accepted};
 use proofmark_conform::history::{CheckResult, Limits, RecordedHistory, Validity};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_faults::internal::{self, Campaign, Event, Executor, Jobs, quote};
@@ -70,6 +71,7 @@ pub(super) struct Faults {
 struct Runner<'a> {
     test: &'a Test,
     registry: &'a Registry,
+    accepted: Accepted,
     is_quiet: bool,
     most_memory: Option<u64>,
 }
@@ -101,13 +103,14 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     if args.allows_missing {
         test.allow_missing_faults();
     }
-    test.accept(args.gaps.accepted().names());
+    let accepted = args.gaps.accepted();
+    test.accept(accepted.names());
     let saved = args.plan.as_deref().map(|path| test.read_plan(path)).transpose()?;
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
 
     let is_quiet = session.global.quiet || session.json();
-    let runner = Runner { test: &test, registry, is_quiet, most_memory: memory::safe_share() };
+    let runner = Runner { test: &test, registry, accepted, is_quiet, most_memory: memory::safe_share() };
     let max_runs = args.runs.or(args.time.is_none().then_some(1));
     let is_single = max_runs == Some(1);
     if is_single && (args.keeps_going || args.jobs != Jobs::ONE && !args.shrink) {
@@ -296,7 +299,10 @@ fn save(session: &mut Session<'_>, args: &Faults, run: &mut Run, name: Option<&S
     let saved = name.map(|name| run.save(&parent, name)).transpose();
     let warn = |error| note(format_args!("warning: the run was not saved in {}: {error}", parent.display()));
     let directory = saved.map_err(warn).ok().flatten();
-    if let Some(Err(error)) = directory.as_ref().filter(|_| args.keep_data).map(|it| run.save_directories(it)) {
+    if args.keep_data
+        && let Some(directory) = &directory
+        && let Err(error) = run.save_directories(directory)
+    {
         note(format_args!("warning: the nodes' directories were not saved: {error}"));
     }
     run.report.set_repeat(repeat_command(&session.program, args, run.plan.seed, directory.as_deref()));
@@ -325,20 +331,21 @@ fn repeat_command(program: &str, args: &Faults, seed: u64, directory: Option<&Pa
     words.into_iter().map(word_of).collect::<Vec<_>>().join(" ")
 }
 
-/// Checks the nodes' traces as `trace` does. A trace that cannot be read leaves the verdict undecided.
-fn check_traces(registry: &Registry, model: &str, files: &[PathBuf]) -> (Validity, String) {
+/// Checks the nodes' traces as `trace` does. A trace that cannot be read, or has a gap that is not accepted, leaves the
+/// verdict undecided.
+fn check_traces(registry: &Registry, model: &str, files: &[PathBuf], accepted: &Accepted) -> (Validity, String) {
     let follow = || {
         let inputs = open(files)?;
         let case = case_for(&inputs, registry.find(model)?, None, &[], None)?;
         let result = trace::follow(registry, &case, &inputs, &TraceOptions::new(MOST_STATES))?;
-        Ok::<_, Failure>((result.found.verdict, result.assumed()))
+        Ok::<_, Failure>((result.found.verdict, gaps::trace::of(&result)))
     };
     let more = format!("For the details, run `trace {model}` on the saved files trace-*.jsonl.");
     match follow() {
-        Ok((ConformVerdict::Ok, mut clauses)) => {
-            clauses.insert(0, format!("The nodes' traces are a behaviour of {model}"));
-            (Validity::Valid, clauses.join("; ") + ".")
-        }
+        Ok((ConformVerdict::Ok, gaps)) => match accepted.check(&gaps) {
+            Ok(lines) => (Validity::Valid, lines.join("\n")),
+            Err(refusal) => (Validity::Undecided, format!("It has a gap: {}", refusal.text)),
+        },
         Ok((ConformVerdict::Diverged | ConformVerdict::Violated, _)) => {
             (Validity::Violated, format!("The nodes' traces are not a behaviour of {model}. {more}"))
         }
@@ -370,7 +377,7 @@ impl Executor for Runner<'_> {
     fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
         let mut run = self.test.run(plan, watch)?;
         if let Some(model) = self.test.trace_model() {
-            let (validity, explanation) = check_traces(self.registry, model, &run.traces);
+            let (validity, explanation) = check_traces(self.registry, model, &run.traces, &self.accepted);
             run.report.add_trace(validity, &explanation);
         }
         Ok(run)

@@ -254,7 +254,7 @@ fn check(
     let mut result = checked.map_err(rename::with_hint).map_err(refuse)?;
     result.undecided = incomplete.or(result.undecided);
     let again = |other: &RecordedHistory| args.model.check(other, false, &args.rules, limits);
-    gaps::judge(&mut history, &mut result, &args.rules.accepted(), &again);
+    gaps::judge(&mut history, &mut result, &super::args::accepting(&args.rules.accept), &again);
     Ok((history, result))
 }
 

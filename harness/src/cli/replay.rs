@@ -4,9 +4,10 @@ mod unchecked;
 
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, behaviour, conform, drivers, exit, panics, trace};
+use super::{CommandResult, Failure, behaviour, conform, drivers, exit, gaps, panics, trace};
 use anstyle::Style;
 use proofmark_check::verdict::violation_code;
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links::Link;
 use proofmark_input::{self as input, Kind};
 use proofmark_registry::internal::{Recheck, Status, driver};
@@ -22,22 +23,22 @@ use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-pub(super) fn run(session: &mut Session<'_>, named: &OsStr) -> CommandResult {
+pub(super) fn run(session: &mut Session<'_>, named: &OsStr, accepted: &Accepted) -> CommandResult {
     session.refuse_outputs("replay")?;
     let path = find(session, named)?;
     // Once and for all: a pipe has its text only once.
     let text = input::read(&path).map_err(|error| Failure::Usage(error.to_string()))?;
     match Kind::of(&text) {
-        Kind::Trace => recorded(session, &path, &text),
+        Kind::Trace => recorded(session, &path, &text, accepted),
         // A log may start with lines that are not JSON.
-        Kind::Script if case_of(session.registry, &text)?.is_some() => recorded(session, &path, &text),
+        Kind::Script if case_of(session.registry, &text)?.is_some() => recorded(session, &path, &text, accepted),
         Kind::Script => scripted(session, &path, &text),
-        Kind::Counterexample | Kind::Itf => kept(session, &path, &text),
+        Kind::Counterexample | Kind::Itf => kept(session, &path, &text, accepted),
     }
 }
 
 /// Steps a counterexample and judges whether it still is one.
-fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
+fn kept(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accepted) -> CommandResult {
     let shown = path.display().to_string();
     let (saved, case) = match parse_named(session.registry, &shown, text) {
         Ok(parsed) => parsed,
@@ -58,6 +59,7 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
         if saved.property.is_empty() {
             recheck.status = status_of_harmless(&recheck.exact);
         }
+        gaps::judge_counterexample(&mut recheck.status, path, accepted);
         recheck
     };
     let replayed =
@@ -92,9 +94,9 @@ fn is_code(session: &Session<'_>, model: &str) -> bool {
 }
 
 /// Steps a recorded trace and judges it.
-fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
+fn recorded(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accepted) -> CommandResult {
     if let Some(case) = case_of(session.registry, text)? {
-        return trace::replay(session, &case, path, text);
+        return trace::replay(session, &case, path, text, accepted);
     }
     let system = system_of(session.registry, text).map_err(|wrong| conform::refuse(&wrong, path, text))?;
     if !session.json() && !session.global.quiet {
@@ -108,7 +110,7 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult
         }
         session.out.line("");
     }
-    conform::judge_trace(session, system, path, text)
+    conform::judge_trace(session, system, path, text, accepted)
 }
 
 /// Steps a script and judges whether all is as it says.
@@ -259,6 +261,10 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Cas
             if let Some(place) = case.stated(&saved.property, kind).filter(|_| !session.global.quiet) {
                 out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));
             }
+        }
+        // A refusal has its own advice on further lines.
+        (Status::Undecided(why), _) if why.contains('\n') => {
+            out.line(format_args!("{DOUBT}incomplete{DOUBT:#}: {}", plain_lines(why)));
         }
         (Status::Undecided(why), _) => out.line(format_args!("{DOUBT}incomplete{DOUBT:#}: {why}; run `check`")),
         (Status::Stale(why), _) => out.line(format_args!("{DOUBT}vacuous{DOUBT:#}: {}", plain_lines(why))),

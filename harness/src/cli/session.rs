@@ -1,13 +1,12 @@
 //! State of one run of the program, which all commands share.
 
-mod gaps;
 mod reports;
 
 use super::args::{Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
-use super::{Failure, exit, human, interrupt, panics, report_failure};
+use super::{Failure, exit, gaps, human, interrupt, panics, report_failure};
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Compared, Options};
 use proofmark_conform::gaps::Accepted;
@@ -57,8 +56,6 @@ pub(super) struct Session<'a> {
     pub(super) limits: Vec<String>,
     /// Whether searches keep all states and compare them with `==`.
     pub(super) exact: bool,
-    /// The gaps that the checks of models may have. `None` if their verdicts are not what the command reports.
-    pub(super) accepted: Option<Accepted>,
     /// The states that each search has compared.
     pub(super) compared: Vec<Compared>,
     /// Number of searches that have found other counts than the recorded ones.
@@ -86,7 +83,6 @@ impl<'a> Session<'a> {
             undone: None,
             limits: Vec::new(),
             exact: false,
-            accepted: None,
             compared: Vec::new(),
             other_counts: 0,
         }
@@ -126,15 +122,18 @@ impl<'a> Session<'a> {
 
     /// Checks a case, keeps its counterexamples and remembers it for the report. The caller prints the verdict, and this
     /// warns if the model's `Hash` omits anything, or its symmetry is wrong.
+    ///
+    /// A gap that is not `accepted` makes the check incomplete. With `None`, the caller judges the gaps.
     pub(super) fn check(
         &mut self,
         row: &ModelEntry,
         case: &Case,
         options: &Options,
+        accepted: Option<&Accepted>,
     ) -> Result<(Judgement, Extra), Failure> {
         let options = Options { exact: self.exact, ..options.clone() };
         let (judgement, extra) =
-            self.run_check(row, case, |watcher| Ok((case.check(&options, watcher)?, Extra::default())))?;
+            self.run_check(row, case, accepted, |watcher| Ok((case.check(&options, watcher)?, Extra::default())))?;
         warn_about_comparison(&judgement);
         Ok((judgement, extra))
     }
@@ -144,6 +143,7 @@ impl<'a> Session<'a> {
         &mut self,
         row: &ModelEntry,
         case: &Case,
+        accepted: Option<&Accepted>,
         check: impl FnOnce(&Watcher) -> Result<(Judgement, Extra), String>,
     ) -> Result<(Judgement, Extra), Failure> {
         let label = format!("{} at {}", case.model, case.bound.name);
@@ -155,7 +155,7 @@ impl<'a> Session<'a> {
             Ok(Err(refused)) => return Err(Failure::Usage(format!("{label}: {refused}"))),
             Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
         };
-        if let Some(accepted) = &self.accepted {
+        if let Some(accepted) = accepted {
             extra.remarks.extend(gaps::judge(&mut judgement, case, accepted));
         }
         for (id, saved) in store::counterexamples(&judgement) {
@@ -204,10 +204,7 @@ impl<'a> Session<'a> {
 
     /// Explores a cluster and keeps its counterexamples. It is a link's, and not among the checks of models.
     pub(super) fn explore(&mut self, row: &ModelEntry, case: &Case, options: &Options) -> Result<Judgement, Failure> {
-        let accepted = self.accepted.take();
-        let checked = self.check(row, case, options);
-        self.accepted = accepted;
-        let (judgement, _) = checked?;
+        let (judgement, _) = self.check(row, case, options, None)?;
         self.report.checks.pop();
         Ok(judgement)
     }

@@ -2,6 +2,7 @@
 
 use super::args::Trace;
 use super::conform::{Shown, code_of, print_link};
+use super::gaps::report_refusal;
 use super::interrupt::ending_at_once;
 use super::output::{DOUBT, FAINT, note, plain_lines};
 use super::session::Session;
@@ -40,7 +41,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         Some(file) => Some((file, page_of(&followed, &inputs)?)),
         None => None,
     };
-    record(session, &followed, refusal.as_deref())?;
+    record(session, &followed, refusal.as_ref())?;
     if !session.json() && !session.global.quiet {
         for (at, event) in followed.before().iter().enumerate() {
             let label = if at == 0 { "before it:" } else { "" };
@@ -54,16 +55,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         }
         session.report.add_reservation(clause);
     }
-    if let Some(refusal) = refusal {
-        if !session.json() {
-            for line in refusal.lines() {
-                session.out.line(format_args!("{:12}{}", "", plain_lines(line)));
-            }
-        }
-        session.report.gaps.insert(followed.found.system, refusal);
-    } else {
-        report_skipped(session, followed.skipped);
-    }
+    report_gaps(session, followed, refusal);
     if let Some(file) = &asked.shrink {
         let text = match verdict {
             ConformVerdict::Diverged => write_shorter(registry, &case, &inputs, &options, file)?,
@@ -83,18 +75,18 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     Ok(code_of(verdict))
 }
 
-/// Makes a trace that conforms incomplete if it has gaps that are not accepted, and then returns the text about them.
-fn judge_gaps(followed: &mut TraceResult, accepted: &Accepted) -> Option<String> {
-    let Refusal { text, .. } = accepted.check(&gaps::trace::of(followed)).err()?;
+/// Makes a trace that conforms incomplete if it has gaps that are not accepted, and then returns the refusal.
+fn judge_gaps(followed: &mut TraceResult, accepted: &Accepted) -> Option<Refusal> {
+    let refusal = accepted.check(&gaps::trace::of(followed)).err()?;
     followed.found.verdict = ConformVerdict::Incomplete;
     if let Some(beside) = &mut followed.beside {
-        beside.verdict = AlignmentVerdict::Undecided(None, text.lines().next().unwrap_or_default().to_owned());
+        beside.verdict = AlignmentVerdict::Undecided(None, refusal.text.lines().next().unwrap_or_default().to_owned());
     }
-    Some(text)
+    Some(refusal)
 }
 
 /// Prints the result, and keeps it for the reports. Unless `refusal` names its assumptions, they are reservations.
-fn record(session: &mut Session<'_>, followed: &TraceResult, refusal: Option<&str>) -> Result<(), Failure> {
+fn record(session: &mut Session<'_>, followed: &TraceResult, refusal: Option<&Refusal>) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Line<'a> {
         #[serde(flatten)]
@@ -114,20 +106,30 @@ fn record(session: &mut Session<'_>, followed: &TraceResult, refusal: Option<&st
             not_recorded: missing,
             assumed_steps: assumed_steps.as_ref(),
             assumptions: assumptions.iter().map(|(_, clause)| clause).collect(),
-            reason: refusal,
+            reason: refusal.map(|refusal| refusal.text.as_str()),
         })?;
     } else {
         print_link(session, found, Shown::Each);
     }
 
-    for clause in followed.assumed().into_iter().filter(|_| refusal.is_none()) {
-        if !session.json() {
-            session.out.line(format_args!("{:12}{DOUBT}{}{DOUBT:#}", "", plain_lines(&clause)));
+    if refusal.is_none() {
+        for clause in followed.assumed() {
+            if !session.json() {
+                session.out.line(format_args!("{:12}{DOUBT}{}{DOUBT:#}", "", plain_lines(&clause)));
+            }
+            session.report.add_reservation(clause);
         }
-        session.report.add_reservation(clause);
     }
     session.remember_conformance(found.clone());
     Ok(())
+}
+
+/// Prints the gaps that are not accepted, or else the skipped lines.
+fn report_gaps(session: &mut Session<'_>, followed: TraceResult, refusal: Option<Refusal>) {
+    match refusal {
+        Some(refusal) => report_refusal(session, &followed.found, refusal),
+        None => report_skipped(session, followed.skipped),
+    }
 }
 
 /// Says how many lines were skipped. Output for programs has no place for it, so it then goes to standard error.
@@ -173,11 +175,18 @@ fn page_of(followed: &TraceResult, inputs: &[Input<'_>]) -> Result<String, Failu
 }
 
 /// Shows the events of a trace, each with the actions of the model that explain it, then the verdict.
-pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: &str) -> CommandResult {
+pub(super) fn replay(
+    session: &mut Session<'_>,
+    case: &Case,
+    path: &Path,
+    text: &str,
+    accepted: &Accepted,
+) -> CommandResult {
     let registry: &Registry = session.registry;
     let name = path.display().to_string();
     let judged = panics::catch(|| follow(registry, case, &[Input::text(&name, text)], &TraceOptions::new(MOST_STATES)));
-    let followed = judged.map_err(|said| Failure::Internal(format!("while following {name}: {said}")))??;
+    let mut followed = judged.map_err(|said| Failure::Internal(format!("while following {name}: {said}")))??;
+    let refusal = judge_gaps(&mut followed, accepted);
     if !session.json() && !session.global.quiet {
         for event in followed.beside.iter().flat_map(|beside| &beside.events) {
             session.out.line(format_args!("  {}", plain_lines(&event.event)));
@@ -188,8 +197,8 @@ pub(super) fn replay(session: &mut Session<'_>, case: &Case, path: &Path, text: 
         session.out.line("");
     }
     let code = code_of(followed.found.verdict);
-    record(session, &followed, None)?;
-    report_skipped(session, followed.skipped);
+    record(session, &followed, refusal.as_ref())?;
+    report_gaps(session, followed, refusal);
     Ok(code)
 }
 

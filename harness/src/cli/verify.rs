@@ -10,8 +10,9 @@ use super::depth::Depth;
 use super::mutants::{Effort, Shown};
 use super::output::{BAD, DOUBT, GOOD, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, conform, drivers, exit, human, interrupt, mutants, panics};
+use super::{CommandResult, Failure, conform, drivers, exit, gaps, human, interrupt, mutants, panics};
 use proofmark_check::verdict::{Verdict, violation_code};
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links::{Link, Plan};
 use proofmark_registry::corpus::{self, CORPUS};
 use proofmark_registry::internal::pin::{self, Pin};
@@ -27,19 +28,19 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
         interrupt::limit(time);
     }
     session.exact = args.exact;
-    session.accepted = Some(args.gaps.accepted());
     let registry = session.registry;
     let work = Work::plan(session, registry, args)?;
     session.refuse_unwritable()?;
     session.report.left_out = summary::left_out(args, &work);
 
-    let (mut code, checked) = check(session, &work.cases, args.profile)?;
-    code = exit::worse(code, drivers::conform(session, &work.drivers, conform::Shown::Brief));
-    let (of_code, conformed) = conform::conform(session, &work.systems, conform::Shown::Brief);
+    let accepted = args.gaps.accepted();
+    let (mut code, checked) = check(session, &work.cases, args.profile, &accepted)?;
+    code = exit::worse(code, drivers::conform(session, &work.drivers, conform::Shown::Brief, &accepted));
+    let (of_code, conformed) = conform::conform(session, &work.systems, conform::Shown::Brief, &accepted);
     code = exit::worse(code, of_code);
     let (of_mutants, killed) = mutants::plant(session, &work.mutants, &defaults(), Shown::Odd)?;
     code = exit::worse(code, of_mutants);
-    code = exit::worse(code, replay_corpus(session, &work.pinned)?);
+    code = exit::worse(code, replay_corpus(session, &work.pinned, &accepted)?);
     if args.check_counts && session.has_other_counts() {
         code = exit::worse(code, exit::OTHER_COUNTS);
         session.leave_undone("the recorded counts could not be confirmed".to_owned());
@@ -186,7 +187,12 @@ fn pinned(registry: &Registry, args: &Verify) -> Result<(Vec<PathBuf>, Vec<PathB
 }
 
 /// Checks the models. Returns their exit code, and the number of bounds that were tried.
-fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth) -> Result<(u8, usize), Failure> {
+fn check(
+    session: &mut Session<'_>,
+    cases: &[(&ModelEntry, Case)],
+    depth: Depth,
+    accepted: &Accepted,
+) -> Result<(u8, usize), Failure> {
     let width =
         cases.iter().map(|(_, case)| case.model.len() + " at ".len() + case.bound.name.len()).max().unwrap_or(0);
     let (mut code, mut tried) = (exit::OK, 0);
@@ -195,7 +201,7 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
         let first = session.checks().len();
         for (row, case) in of_model.iter().take_while(|_| !interrupt::requested()) {
             tried += 1;
-            let checked = session.check(row, case, &defaults());
+            let checked = session.check(row, case, &defaults(), Some(accepted));
             let Some((judgement, extra)) = session.attempt(checked) else { continue };
             code = exit::worse(code, judgement.exit_code());
             let is_ok = judgement.verdict == Verdict::Ok;
@@ -215,10 +221,10 @@ fn check(session: &mut Session<'_>, cases: &[(&ModelEntry, Case)], depth: Depth)
 }
 
 /// Replays pinned counterexamples, and returns their exit code.
-fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult {
+fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf], accepted: &Accepted) -> CommandResult {
     let mut code = exit::OK;
     for file in files {
-        let judged = panics::catch(|| judge_pin(session, file))
+        let judged = panics::catch(|| judge_pin(session, file, accepted))
             .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())));
         let Some(Some((found, text))) = session.attempt(judged.flatten()) else { continue };
         code = exit::worse(code, found);
@@ -240,7 +246,7 @@ fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf]) -> CommandResult 
 }
 
 /// Replays a pinned counterexample. Returns the exit code and the reason, unless it passes without a reservation.
-fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>, Failure> {
+fn judge_pin(session: &Session<'_>, file: &Path, accepted: &Accepted) -> Result<Option<(u8, String)>, Failure> {
     let (saved, case) = match load(session.registry, file) {
         Ok(loaded) => loaded,
         Err(_) if is_pin_of_test(file) => {
@@ -251,9 +257,12 @@ fn judge_pin(session: &Session<'_>, file: &Path) -> Result<Option<(u8, String)>,
     if saved.kind == driver::KIND {
         return drivers::replay::judge_pin(session, file, &saved);
     }
-    let file = file.display();
     let judged = pin::judge(session.registry, &saved, &case);
-    Ok(match judged.map_err(|error| Failure::Usage(format!("{file}: {error}")))? {
+    let mut judged = judged.map_err(|error| Failure::Usage(format!("{}: {error}", file.display())))?;
+    if let Pin::Judged(status) = &mut judged {
+        gaps::judge_counterexample(status, file, accepted);
+    }
+    Ok(match judged {
         Pin::Judged(Status::Passes { reservation }) => reservation.map(|clause| (exit::OK, clause)),
         Pin::Judged(Status::Fails(why)) => {
             let why = why.map_or_else(String::new, |why| format!(": {why}"));

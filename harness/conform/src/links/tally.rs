@@ -3,7 +3,7 @@
 use super::guide::{Features, Guide};
 use super::{Link, LinkResult, Plan, judge_seeds};
 use crate::history::Drawing;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::outcome::{ConformVerdict, Conformance, FoundDivergence, UNJUDGED};
 use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
 use proofmark_check::counterexample_file::Saved;
@@ -202,7 +202,7 @@ impl Tally {
     pub(crate) fn left_out(&self) -> BTreeMap<&'static str, u64> {
         let mut left_out = BTreeMap::new();
         if self.undecided > 0 {
-            left_out.insert("the model has no room for numbers this large", self.undecided);
+            left_out.insert(UNJUDGED, self.undecided);
         }
         left_out
     }

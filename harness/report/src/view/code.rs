@@ -112,7 +112,7 @@ impl SystemView {
                 if let Some(details) = driver {
                     link.add_driver(details);
                 }
-                if let Some(gaps) = report.gaps.get(system) {
+                if let Some(gaps) = report.gaps.get(&(system.to_owned(), found.link)) {
                     link.set_reason(gaps);
                 }
                 link

@@ -2,7 +2,7 @@
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Arg, Command};
-use proofmark_conform::gaps::{self, Accepted, Spelling};
+use proofmark_conform::gaps;
 use proofmark_conform::history::invariants::{self, Invariant};
 use proofmark_conform::history::objects::{self, Model};
 use proofmark_conform::history::transactions::{self, Consistency, Workload};
@@ -33,7 +33,7 @@ pub(super) struct Rules {
     linearizable_keys: bool,
     /// Accept a gap, by the name that the report prints; transactions: also an anomaly, such as lost-update (repeatable)
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = acceptable)]
-    accept: Vec<String>,
+    pub(super) accept: Vec<String>,
     /// Registers, rw-register: value before the first write, in EDN (default: nil)
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, value_parser = str::parse::<Value>)]
     initial: Option<Value>,
@@ -55,13 +55,6 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// Returns the gaps that `--accept` names.
-    pub(super) fn accepted(&self) -> Accepted {
-        let mut accepted = Accepted::new(Spelling::Flag);
-        accepted.extend(self.accept.iter().map(String::as_str));
-        accepted
-    }
-
     /// Returns the anomalies that `--accept` names.
     fn anomalies(&self) -> impl Iterator<Item = &str> {
         self.accept.iter().map(String::as_str).filter(|name| !is_gap(name))

@@ -1,10 +1,10 @@
-//! Tests of the gaps of `check` and `verify`, and of the manual's table of gaps.
+//! Tests of the gaps of `check`, `verify` and `replay`, and of the manual's table of gaps.
 
 use super::{Chain, ends};
 use crate::cli::exit;
 use proofmark_conform::gaps;
 use proofmark_registry::{ModelEntry, Registry};
-use proofmark_vocabulary::{Adapted, Bound, Property};
+use proofmark_vocabulary::{Adapted, Bound, Model, Property};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -12,6 +12,32 @@ use std::sync::Arc;
 fn cut_short() -> Chain {
     let claims = || vec![Property::eventually("reaches a ten", |_, count: &u8| count.is_multiple_of(10))];
     Chain { initial: vec![85, 95], end: 100, claims }
+}
+
+/// A lamp that is off at first.
+struct Lamp;
+
+#[derive(Clone, Debug, PartialEq)]
+enum Switch {
+    On,
+    Off,
+}
+
+impl Model for Lamp {
+    type State = bool;
+    type Action = Switch;
+
+    fn init_states(&self) -> Vec<bool> {
+        vec![false]
+    }
+
+    fn actions(&self, &is_on: &bool, actions: &mut Vec<Switch>) {
+        actions.push(if is_on { Switch::Off } else { Switch::On });
+    }
+
+    fn next_state(&self, _: &bool, action: Switch) -> Option<bool> {
+        Some(action == Switch::On)
+    }
 }
 
 /// Returns the exit code of a command, and its results as XML.
@@ -45,6 +71,19 @@ fn a_model_that_trusts_its_boundary_or_stays_within_it_has_no_gap() {
 
     let within = Registry::new().plain("chain", "", || Chain { initial: vec![85], end: 90, ..cut_short() });
     assert_eq!(run(within, "check", &[]).0, exit::OK);
+}
+
+#[test]
+fn the_replay_of_a_trace_fails_on_an_assumed_step_unless_it_is_accepted() {
+    let trace = tempfile::NamedTempFile::new().unwrap();
+    let lines = [r#"{"trace":3,"model":"lamp"}"#, r#"{"node":0,"action":"Off"}"#];
+    std::fs::write(&trace, lines.join("\n")).unwrap();
+    let replay = |options: &[&str]| {
+        let command = ["replay", "--quiet", trace.path().to_str().unwrap()];
+        ends(Registry::new().plain("lamp", "", || Lamp), &[&command, options].concat())
+    };
+    assert_eq!(replay(&[]), exit::INCOMPLETE);
+    assert_eq!(replay(&["--accept", "assumed-step:On"]), exit::OK);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use super::{Counter, ends};
 use crate::cli::exit;
 use proofmark_check::{Options, Step};
-use proofmark_registry::internal::{Recheck, Status};
 use proofmark_registry::store::{Saved, counterexamples};
 use proofmark_registry::{ModelEntry, Registry, Subject};
 use proofmark_vocabulary::{Bound, BoundRow, Model, Plain, Property};
@@ -74,13 +73,20 @@ fn counterexample(property: &str) -> Saved {
 
 /// Returns the exit codes of `replay` and `verify` for a counterexample of the original lift.
 fn codes(property: &str, changed: Lift) -> [u8; 2] {
+    codes_with(property, changed, &[])
+}
+
+fn codes_with(property: &str, changed: Lift, options: &[&str]) -> [u8; 2] {
     let here = tempfile::tempdir().unwrap();
     let directory = here.path().to_str().unwrap();
     let file = format!("{directory}/pin.json");
     std::fs::write(&file, serde_json::to_string(&counterexample(property)).unwrap()).unwrap();
     [
-        ends(registry(changed), &["replay", "--quiet", &file]),
-        ends(registry(changed), &["verify", "--quiet", "--corpus", directory, "--report", directory]),
+        ends(registry(changed), &[&["replay", "--quiet", &file], options].concat()),
+        ends(
+            registry(changed),
+            &[&["verify", "--quiet", "--corpus", directory, "--report", directory], options].concat(),
+        ),
     ]
 }
 
@@ -101,10 +107,10 @@ fn a_disabled_step_is_a_fix_and_a_renamed_action_is_vacuous() {
 }
 
 #[test]
-fn an_action_that_a_truncated_search_does_not_find_is_a_reservation() {
-    let endless = Arc::new(Plain(Lift { verb: "move", counted_moves: u32::MAX, ..ORIGINAL }));
-    let status = Recheck::of(&endless, &counterexample(STAYS_LOW)).status;
-    assert!(matches!(&status, Status::Passes { reservation: Some(text) } if text.contains("go to 1")), "{status:?}");
+fn an_action_that_a_truncated_search_does_not_find_is_a_gap() {
+    let endless = Lift { verb: "move", counted_moves: u32::MAX, ..ORIGINAL };
+    assert_eq!(codes(STAYS_LOW, endless), [exit::INCOMPLETE; 2]);
+    assert_eq!(codes_with(STAYS_LOW, endless, &["--accept", "unmatched-action:pin"]), [exit::OK; 2]);
 }
 
 /// A lamp that is on at first, although it should always be off.

@@ -63,6 +63,8 @@ impl Protocol for Sharding {
     const ABOUT: &'static str = "Sharding: ranges of keys (arcs) are handed off between shards while clients write \
                                  them, with crashes, aborts, clean-up, and routers that learn new views from refusals.";
     const MUTANTS: &'static [CodeMutant<Bug>] = mutants::MUTANTS;
+    const ACCEPTED_GAPS: &'static [(&'static str, &'static str)] =
+        &[("unjudged-steps", "every third run is too large for the model, and tests only the clients' histories")];
     const RUN_PROPERTIES: &'static [&'static str] = history::PROPERTIES;
 
     fn constants() -> Vec<Constant> {
