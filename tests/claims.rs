@@ -65,7 +65,7 @@ fn search_property(case: &Case, property: &str, options: &Options) -> JudgedProp
     let is_checked = case.claims().iter().any(|claim| claim.name == property);
     assert!(is_checked, "{} does not check `{property}` at `{}`", case.model, case.bound.name);
 
-    let outcome = case.subject.check(&|name| name == property, options, &()).expect("the options fit");
+    let outcome = case.subject.check(&|name| name == property, &case.options(options), &()).expect("the options fit");
     let mut judged = case.judge(options, outcome).properties.into_iter();
     judged.find(|judged| judged.name == property).expect("the property was selected")
 }

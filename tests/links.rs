@@ -30,7 +30,7 @@ fn cutting_the_logs_of_raft_changes_no_verdict() {
     let refines = |bound, mutant| {
         let case = cluster.case(bound, &[("cut-logs".to_owned(), "true".to_owned())], mutant).unwrap();
         let options = Options { symmetry: case.takes_symmetry(), fail_fast: true, ..Options::default() };
-        case.subject.check(&|name| name == REFINES, &options, &()).unwrap().properties.remove(0).finding
+        case.subject.check(&|name| name == REFINES, &case.options(&options), &()).unwrap().properties.remove(0).finding
     };
     for bound in ["conflicts", "async-log", "window-messages", "snapshots", "members-two"] {
         assert!(matches!(refines(Some(bound), None), Finding::Holds), "{bound}");
@@ -52,7 +52,7 @@ fn a_single_raft_server_conforms_at_a_bound_with_membership_changes() {
     let cluster = &registry.find_system("raft").unwrap().cluster;
     let case = cluster.case(Some("members-two"), &[("servers".to_owned(), "1".to_owned())], None).unwrap();
 
-    let outcome = case.subject.check(&|_| true, &Options::default(), &()).unwrap();
+    let outcome = case.subject.check(&|_| true, &case.options(&Options::default()), &()).unwrap();
     assert!(outcome.properties.iter().any(|property| matches!(property.finding, Finding::Holds)));
     assert!(!outcome.properties.iter().any(|property| matches!(property.finding, Finding::Violated(_))));
 }

@@ -1,7 +1,7 @@
 //! One model checked once, by our engine or by its peer, on some threads.
 
 use clap::ValueEnum;
-use proofmark_check::{Options, check};
+use proofmark_check::{Identity, Options, check};
 use proofmark_measurement::child::Allocator;
 use proofmark_measurement::options::name;
 use proofmark_model_two_phase_commit::TwoPhase;
@@ -113,7 +113,7 @@ fn explore<D: Describe>(model: D, by: Checked, threads: usize) -> Explored {
 /// Checks only the properties of states, since Stateright has no others.
 fn ours<D: Describe>(model: D, threads: usize) -> Explored {
     let of_steps: Vec<_> = model.temporal().iter().map(|claim| claim.name).collect();
-    let options = Options { threads, ..Options::default() };
+    let options = Options { threads, identity: Identity::Fingerprints, ..Options::default() };
     let outcome = check(&Arc::new(model), |name| !of_steps.contains(&name), &options, &()).expect("the options fit");
     Explored { generated: outcome.generated, distinct: outcome.distinct }
 }

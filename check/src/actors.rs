@@ -17,7 +17,7 @@ mod view;
 
 use crate::check::check_as;
 use crate::collections::compact;
-use crate::control::{Options, Watch};
+use crate::control::{Identity, Options, Watch};
 use crate::large::{self, Part, Plan};
 use crate::model::AnyModel;
 use crate::results::Outcome;
@@ -160,7 +160,22 @@ pub fn check<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
     let (packed, any) = pack(actors, Scope::Process);
-    check_as(&packed, &any, &selected, options, watch)
+    check_packed(actors, (&packed, &any), &selected, options, watch)
+}
+
+/// Checks the packed model. If `==` omits a variable of its parts, which a property may read, also checks the original.
+fn check_packed<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory>(
+    actors: &Arc<Actors<A, C, H>>,
+    (packed, any): (&Arc<Packed<A, C, H>>, &AnyModel),
+    selected: &dyn Fn(&str) -> bool,
+    options: &Options,
+    watch: &dyn Watch,
+) -> Result<Outcome, String> {
+    let outcome = check_as(packed, any, selected, options, watch)?;
+    if outcome.cut.is_none() && options.identity != Identity::Fingerprints && packed.has_merged_parts() {
+        return check_as(actors, any.original(), selected, options, watch);
+    }
+    Ok(outcome)
 }
 
 /// Searches an actor model like [`large::search`], and with the same results.

@@ -2,16 +2,16 @@
 
 mod automatic;
 mod depth_first;
+mod omitted;
 mod probes;
 
 use crate::collections::distinct::index::MOST_ALIKE;
-use crate::control::{Engine, Options, Watch};
+use crate::control::{Engine, Identity, Options, Watch};
 use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel, Query};
 use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
 use crate::runtime::memory::Share;
-use crate::search::recheck::complete_sample;
 use crate::search::{
     AnyStepper, BreadthFirst, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order,
     oracle, symmetry,
@@ -134,20 +134,21 @@ impl Check<'_> {
                 outcome.traversal = Traversal::BreadthFirst;
             }
         }
+        self.judge_omitted_variables(&mut outcome)?;
         Ok(outcome)
     }
 
-    /// Searches by fingerprints, and again with whole states if that turns out to be necessary.
+    /// Searches with whole states. If the options or the model ask for fingerprints, does that only if they collide.
     fn keep_states_apart(&self, abandoned: &Abandoned) -> Result<Outcome, String> {
-        let Options { engine, exact, .. } = *self.options;
-        let hash_omits = self.any.hash_omits().filter(|_| !exact);
+        let Options { engine, identity, .. } = *self.options;
+        let hash_omits = if identity == Identity::Exact { None } else { self.any.hash_omits() };
         if let Some(omitted) = hash_omits {
             refuse_omission(omitted, self.claims)?;
         }
         let search = |table: &Arc<Table>, watch: &dyn Watch| self.search(Some(table), watch, abandoned);
         let exactly = |known| search_exactly(&search, known, self.watch);
         // Stateright's search has no levels to sample, so it compares all states.
-        if exact || engine == Engine::Stateright && hash_omits.is_none() {
+        if hash_omits.is_none() && (identity != Identity::Fingerprints || engine == Engine::Stateright) {
             return exactly(None);
         }
         match self.search(None, self.watch, abandoned)? {
@@ -173,6 +174,8 @@ impl Check<'_> {
         let begin = |order| {
             let mut search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
             search.share = self.options.shares_memory.then(Share::new);
+            // Equal parts of a packed state are one value, so no property can tell them apart.
+            search.judges_successors = options.identity != Identity::Fingerprints && any.compared() != Compared::Parts;
             search
         };
         let is_possible = depth_first::choose(any, self.options, claims) == Traversal::DepthFirst;
@@ -195,19 +198,14 @@ impl Check<'_> {
         &self,
         stepper: &dyn AnyStepper,
         of_graph: &[GraphClaim],
-        mut search: SearchState<'_>,
+        search: SearchState<'_>,
         observed: &mut Observed,
         abandoned: &Abandoned,
     ) -> Result<Outcome, Failed> {
-        if self.options.is_test {
-            search.sample.begin_census(self.any);
-        }
         let judged_early = if self.options.is_test && self.options.fail_fast { of_graph } else { &[] };
-        // An exact search keeps all states, so the order saves little.
-        let races = self.may_choose() && matches!(search.key, Key::Hash);
         let mut breadth = BreadthFirst::new(stepper, search, judged_early)?;
         let has_violation = matches!(*abandoned.borrow(), Some(Lead::Violation { .. }));
-        let winner = if races {
+        let winner = if self.may_choose() {
             self.race(&mut breadth, stepper, abandoned)
         } else if has_violation && self.options.is_test && self.options.tolerated.is_empty() {
             self.seek_shortest(&mut breadth, self.started.elapsed())
@@ -220,13 +218,9 @@ impl Check<'_> {
             Err(failed) => Err(failed),
         };
 
-        let (mut search, ended) = breadth.finish(ended);
+        let (search, ended) = breadth.finish(ended);
         *observed = search.observed();
         let cut = ended?;
-        if !self.options.is_test && matches!(cut, None | Some(Cut::Depth(_) | Cut::States(_))) {
-            let parents = search.explored;
-            complete_sample(&mut search, parents)?;
-        }
         evaluation::outcome(search, cut, stepper.witnessed(), of_graph, observed)
     }
 
@@ -261,7 +255,14 @@ fn search_exactly(search: &WithTable<'_>, known: Option<Collision>, watch: &dyn 
         )
     });
     let collision = known.or_else(|| table.collision());
-    outcome.comparison = Comparison { compared: Compared::All, collision, unresolved, ..Comparison::default() };
+    outcome.comparison = Comparison {
+        compared: Compared::All,
+        favours_fingerprints: matches!(outcome.cut, Some(Cut::Memory(_))) && collision.is_none(),
+        collision,
+        unresolved,
+        is_equality_partial: table.is_equality_partial(),
+        ..Comparison::default()
+    };
     Ok(outcome)
 }
 

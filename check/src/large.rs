@@ -13,11 +13,12 @@ mod messages;
 mod partition;
 mod paths;
 mod rebuild;
+mod recheck;
 mod runs;
 mod width;
 mod worker;
 
-use crate::control::{Engine, Options, Watch};
+use crate::control::{Engine, Identity, Options, Watch};
 use crate::identity::Key;
 use crate::model::{AnyModel, Claims, OrderedModel};
 use crate::results::Outcome;
@@ -209,7 +210,7 @@ fn refuse_unfit(
     if options.engine != Engine::Native {
         return Err("only the native engine can use a disk or several processes".to_owned());
     }
-    if options.exact {
+    if options.identity == Identity::Exact {
         return Err("an exact search keeps all states in the memory of one process".to_owned());
     }
     if processes > MOST_PROCESSES {

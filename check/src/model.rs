@@ -7,11 +7,13 @@ mod fairness;
 mod faults;
 mod properties;
 mod query;
+mod state_list;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
-pub(crate) use erased::ErasedState;
 pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of, with_query};
+pub(crate) use erased::{ErasedState, are_alike, innermost};
 pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
 pub(crate) use properties::{Claims, Evidence, Findings, StateClaim, StepClaim};
 pub use properties::{DEADLOCK, twin, two_of_one_name};
 pub use query::{FoundPaths, Query, Sought};
+pub(crate) use state_list::StateList;

@@ -1,6 +1,5 @@
 //! The breadth-first and the depth-first search. `docs/internals/search.md` has their invariants.
 
-mod archive;
 mod breadth_first;
 mod dead_ends;
 mod depth_first;
@@ -15,7 +14,6 @@ mod ids;
 mod initial_states;
 pub(crate) mod oracle;
 mod piece_report;
-pub(crate) mod recheck;
 mod round;
 mod sorted_retry;
 mod stack;

@@ -10,12 +10,18 @@ mod heap_states;
 mod imports;
 mod large;
 mod large_states;
+mod omitted;
 mod prefixes;
 mod shared_memory;
 mod symmetry;
 
-use proofmark_check::{Comparison, Outcome, Traversal};
+use proofmark_check::{Comparison, Identity, Options, Outcome, Traversal};
 use std::time::Duration;
+
+/// Returns the options for a search that keeps only fingerprints.
+fn by_fingerprints(options: Options) -> Options {
+    Options { identity: Identity::Fingerprints, ..options }
+}
 
 /// Returns an outcome without its duration and its method, in which searches with the same results may differ.
 fn without_method(outcome: &Outcome) -> Outcome {

@@ -2,7 +2,7 @@
 
 use crate::collisions::models::{Graph, Text};
 use crate::depth_first::tree;
-use crate::without_method;
+use crate::{by_fingerprints, without_method};
 use proofmark_check::{AnyModel, Compared, Options, Outcome, Traversal, check};
 use proofmark_vocabulary::{AnyRefinement, Describe, Divergence, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
@@ -21,7 +21,7 @@ fn agrees(graph: Graph, options: Options) -> Outcome {
     options.chooses_search = false;
     let expected = check(&model, |_| true, &options, &()).unwrap();
 
-    let result = |outcome| format!("{:?}", Outcome { depth: 0, ..without_method(outcome) });
+    let result = |outcome| format!("{:?}", Outcome { depth: 0, collision_probability: 0.0, ..without_method(outcome) });
     assert_eq!(result(&found), result(&expected));
     found
 }
@@ -47,18 +47,19 @@ fn threads(threads: usize) -> Options {
     Options { threads, fail_fast: true, ..Options::default() }
 }
 
-/// The side of a square whose states are too many to compare them all.
+/// The side of a square whose states are too many for the sample of a search by fingerprints.
 const SIDE: u64 = 280;
 
 #[test]
 fn only_a_small_model_is_finished_breadth_first() {
-    for (side, traversal, compared) in [
-        (45, Traversal::BreadthFirst, Compared::All),
-        (50, Traversal::DepthFirst, Compared::All),
-        (SIDE, Traversal::DepthFirst, Compared::Sample),
+    for (side, options, traversal, compared) in [
+        (45, threads(2), Traversal::BreadthFirst, Compared::All),
+        (50, threads(2), Traversal::DepthFirst, Compared::All),
+        (SIDE, threads(2), Traversal::DepthFirst, Compared::All),
+        (SIDE, by_fingerprints(threads(2)), Traversal::DepthFirst, Compared::Sample),
     ] {
         for goal in [None, Some(side * side - 1)] {
-            let outcome = agrees(Graph { goal, ..Graph::square(side) }, threads(2));
+            let outcome = agrees(Graph { goal, ..Graph::square(side) }, options.clone());
             assert_eq!((outcome.traversal, outcome.comparison.compared), (traversal, compared));
         }
     }
@@ -66,8 +67,8 @@ fn only_a_small_model_is_finished_breadth_first() {
 
 #[test]
 fn random_graphs_have_the_same_counts() {
-    for (seed, count) in [(2, 1), (3, 3)] {
-        assert_eq!(agrees(Graph::random(seed, 130_000), threads(count)).traversal, Traversal::DepthFirst);
+    for (seed, options) in [(2, threads(1)), (3, threads(3)), (3, by_fingerprints(threads(2)))] {
+        assert_eq!(agrees(Graph::random(seed, 130_000), options).traversal, Traversal::DepthFirst);
     }
 }
 
@@ -95,7 +96,7 @@ fn the_search_is_breadth_first_where_the_order_matters() {
 }
 
 #[test]
-fn each_collision_in_a_small_model_is_noticed() {
+fn each_collision_is_noticed() {
     const SIZE: u64 = 12_000;
     let mut random = fastrand::Rng::with_seed(1);
     // The breadth-first search has the first states, and the depth-first one ends with those on the left.
@@ -103,30 +104,15 @@ fn each_collision_in_a_small_model_is_noticed() {
     pairs.extend((0..6).map(|_| (random.u64(..SIZE / 2), random.u64(SIZE / 2..SIZE))));
 
     for (one, other) in pairs {
-        for (count, is_optimised) in [(1, false), (3, false), (2, true)] {
+        for count in [1, 3] {
             let graph = tree(SIZE).hashing(move |at| if at == other { one } else { at });
-            let mut options = of_test(threads(count));
-            options.is_optimised = is_optimised;
-            let model = Arc::new(AnyModel::new(Arc::new(graph)));
-            let outcome = check(&model, |_| true, &options, &()).unwrap();
+            let outcome = search(graph, count);
             assert!(
                 outcome.distinct == SIZE && outcome.comparison.collision.is_some(),
                 "{one} and {other}, {count} threads"
             );
         }
     }
-}
-
-/// The path of the depth-first search still has the first of the two states when the search stops keeping all states.
-#[test]
-fn a_collision_among_the_first_states_of_a_large_model_is_noticed() {
-    let chain = Graph::new(|at| match at {
-        3_000 => vec![100_000, 3_001],
-        ..70_000 => vec![at + 1],
-        _ => Vec::new(),
-    });
-    let graph = chain.hashing(|at| if at == 100_000 { 2_999 } else { at });
-    assert!(search(graph, 1).comparison.collision.is_some());
 }
 
 /// Number of states of a tree with 40 levels.
@@ -368,7 +354,7 @@ fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
     assert!((21..1_000).contains(&depth), "{depth}");
 }
 
-/// Number of states of a full binary tree that is too large to compare all of them.
+/// Number of states of a full binary tree that is too large for the sample of a search by fingerprints.
 const TREE: u64 = (1 << 18) - 1;
 
 #[test]
@@ -380,7 +366,7 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
             _ => Vec::new(),
         });
         let graph = graph.hashing(|at| if at == TREE + 180_000 { TREE + 200_000 } else { at });
-        assert!(agrees(graph, threads(count)).comparison.collision.is_some());
+        assert!(agrees(graph, by_fingerprints(threads(count))).comparison.collision.is_some());
     }
 }
 
@@ -388,7 +374,7 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
 fn a_single_collision_with_an_early_state_is_noticed() {
     for early in [0, 2] {
         let graph = tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
-        let outcome = search(graph, 2);
+        let outcome = agrees(graph, by_fingerprints(threads(2)));
         assert!(outcome.distinct == TREE && outcome.comparison.collision.is_some());
     }
 }

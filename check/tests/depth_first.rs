@@ -1,6 +1,7 @@
 //! The depth-first search: its limits, and the cases in which it hands over to the breadth-first one. The harness
 //! compares both on random models.
 
+use crate::by_fingerprints;
 use crate::collisions::models::Graph;
 use proofmark_check::{
     AnyModel, Compared, Cut, Engine, Finding, Options, Outcome, Progress, Traversal, Watch, check, panics,
@@ -113,7 +114,7 @@ fn a_breadth_first_search_that_ends_without_the_violation_proves_nothing() {
     const SIDE: u64 = 600;
     let bad = (SIDE - 1) * SIDE + 300;
     let graph = Graph { bad, ..Graph::square(SIDE).hashing(move |at| if at == bad { 250 * SIDE + 251 } else { at }) };
-    let outcome = search(&Arc::new(graph), threads(1));
+    let outcome = search(&Arc::new(graph), by_fingerprints(threads(1)));
     assert_eq!((steps(&outcome), outcome.traversal), (Some(899), Traversal::DepthFirstCounterexample));
     assert!(outcome.cut.is_some() && outcome.comparison.unresolved.unwrap().contains("--exact"));
 }
@@ -280,11 +281,11 @@ fn collisions_in_a_large_search_are_noticed() {
     let graph =
         Arc::new(tree(SIZE).hashing(|at| if at > SIZE / 2 && at < 200_000 && at % 50 == 0 { at - 1 } else { at }));
     let erased = Arc::new(AnyModel::new(Arc::clone(&graph)));
-    for outcome in [search(&graph, threads(1)), search(&erased, threads(3))] {
+    for outcome in [search(&graph, by_fingerprints(threads(1))), search(&erased, by_fingerprints(threads(3)))] {
         assert_eq!((outcome.distinct, outcome.comparison.compared), (SIZE, Compared::All));
         assert!(outcome.comparison.collision.is_some() && outcome.traversal == Traversal::DepthFirst);
     }
-    assert_eq!(search(&Arc::new(tree(SIZE)), threads(2)).comparison.compared, Compared::Sample);
+    assert_eq!(search(&Arc::new(tree(SIZE)), by_fingerprints(threads(2))).comparison.compared, Compared::Sample);
 }
 
 #[test]

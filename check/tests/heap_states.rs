@@ -1,8 +1,9 @@
 //! States that own memory on the heap are costly to make and to copy, so a search does little of either.
 
 use crate::automatic::of_test;
+use crate::by_fingerprints;
 use crate::collisions::models::Graph;
-use proofmark_check::{AnyModel, Compared, Options, check, panics};
+use proofmark_check::{AnyModel, Options, check, panics};
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -44,9 +45,9 @@ impl Tree {
         State { number, text: self.text, counts: Arc::clone(&self.counts) }
     }
 
+    /// Searches by fingerprints.
     fn search(self, depth_first: bool) -> Arc<Counts> {
-        let options = Options { threads: 1, depth_first, ..Options::default() };
-        self.search_with(&options)
+        self.search_with(&by_fingerprints(Options { threads: 1, depth_first, ..Options::default() }))
     }
 
     fn search_as_test(self, threads: usize) -> Arc<Counts> {
@@ -55,10 +56,9 @@ impl Tree {
 
     fn search_with(self, options: &Options) -> Arc<Counts> {
         let counts = Arc::clone(&self.counts);
-        let Self { size, text, .. } = self;
+        let size = self.size;
         let outcome = check(&Arc::new(Plain(self)), |_| true, options, &()).unwrap();
         assert_eq!((outcome.distinct, outcome.cut), (size, None));
-        assert_eq!(outcome.comparison.compared == Compared::All, size <= 65_536 && text <= 400);
         counts
     }
 }
@@ -120,33 +120,15 @@ fn a_search_copies_few_states() {
     }
 }
 
+/// Only the first 2,048 states or so are computed twice.
 #[test]
-fn a_small_search_compares_all_states() {
-    for depth_first in [false, true] {
-        for size in [2_048, 2_049, 65_536] {
-            assert!(Tree { text: 400, ..Tree::new(size, 3) }.search(depth_first).copies.load(Relaxed) >= size);
+fn a_test_computes_and_copies_each_state_once() {
+    for (size, threads) in [(8_000, 1), (20_000, 3), (100_000, 1)] {
+        let counts = Tree::new(size, 2).search_as_test(threads);
+        for count in [counts.steps.load(Relaxed), counts.copies.load(Relaxed)] {
+            assert!(count < size + size / 20 + 4_000, "{count} steps or copies for {size} states");
         }
-        assert!(Tree::new(65_537, 3).search(depth_first).copies.load(Relaxed) < 12_000);
     }
-}
-
-/// Only the first 2,048 states or so are copied, and computed twice.
-#[test]
-fn a_test_compares_all_states_of_a_small_model_in_one_search() {
-    for (size, threads) in [(8_000, 1), (20_000, 3), (65_536, 1)] {
-        let counts = Tree { text: 400, ..Tree::new(size, 2) }.search_as_test(threads);
-        let steps = counts.steps.load(Relaxed);
-        assert!(steps < size + size / 20 + 4_000, "{steps} steps for {size} states");
-        let copies = counts.copies.load(Relaxed);
-        assert!(copies < 6_000, "{copies} copies of {size} states");
-    }
-}
-
-/// Each state may take 100 kB, of which 64 MiB hold 670. The frontier has up to 2,500.
-#[test]
-fn a_test_keeps_only_as_many_large_states_as_fit() {
-    let most = Tree { text: 50_000, ..Tree::new(5_000, 2) }.search_as_test(1).most_states.load(Relaxed);
-    assert!(most < 3_500, "{most}");
 }
 
 #[test]
@@ -192,8 +174,8 @@ fn the_smaller_sample_notices_collisions_in_wide_and_in_narrow_levels() {
             _ => vec![2 * at + 1, 2 * at + 2],
         });
         let erased = Arc::new(AnyModel::new(Arc::new(funnel.hashing(hash))));
-        let found =
-            [1, 4].map(|threads| check(&erased, |_| true, &Options { threads, ..Options::default() }, &()).unwrap());
+        let options = |threads| by_fingerprints(Options { threads, ..Options::default() });
+        let found = [1, 4].map(|threads| check(&erased, |_| true, &options(threads), &()).unwrap());
         assert_eq!(found[0].distinct, END + 2);
         assert_eq!(found[0].comparison, found[1].comparison);
     }

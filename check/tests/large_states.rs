@@ -1,4 +1,4 @@
-//! A search keeps few large states, and computes the others again.
+//! A search by fingerprints keeps few large states, and computes the others again.
 
 use proofmark_check::{Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Model, Plain, Property};
@@ -55,7 +55,8 @@ impl Model for Bits {
 
 fn search(text: usize, shuffles: bool, threads: usize) -> (Outcome, usize) {
     let model = Arc::new(Plain(Bits { text, shuffles, copies: Arc::default(), most_copies: 0.into() }));
-    let outcome = check(&model, |_| true, &Options { threads, ..Options::default() }, &()).unwrap();
+    let outcome =
+        check(&model, |_| true, &crate::by_fingerprints(Options { threads, ..Options::default() }), &()).unwrap();
     (Outcome { collision_probability: 0.0, ..crate::without_method(&outcome) }, model.0.most_copies.load(Relaxed))
 }
 

@@ -6,7 +6,7 @@ use crate::common::{
     Claim, Fair, Graph, LABELS, NAMES, Quotient, check_all, naive, one_thread, property, verdict, verdict_of,
 };
 use proofmark_check::AnyModel;
-use proofmark_harness::check::{Engine, Fingerprint, Options, Outcome, Traversal, check};
+use proofmark_harness::check::{Engine, Fingerprint, Identity, Options, Outcome, Traversal, check};
 use proofmark_vocabulary::{Describe, Strength};
 use proptest::prelude::*;
 use std::sync::Arc;
@@ -93,10 +93,11 @@ proptest! {
     fn depth_first_too(
         graph in graphs(12, of_states_and_steps()),
         selected: [bool; 5],
-        (threads, fail_fast, exact) in (1..4_usize, any::<bool>(), any::<bool>()),
+        (threads, fail_fast, is_exact) in (1..4_usize, any::<bool>(), any::<bool>()),
     ) {
         let selected = |name: &str| selected[NAMES.iter().position(|claim| *claim == name).unwrap_or(4)];
-        let options = Options { threads, fail_fast, exact, ..Options::default() };
+        let identity = if is_exact { Identity::Equality } else { Identity::Fingerprints };
+        let options = Options { threads, fail_fast, identity, ..Options::default() };
         assert_same_depth_first(&graph, &selected, options);
     }
 
@@ -139,7 +140,7 @@ fn a_depth_first_search_counts_alike_on_any_number_of_threads() {
     let graph = Graph { claims: vec![Claim::Can(3), Claim::Refines(allows_all)], ..large(60_000, 7) };
     for threads in [1, 2, 5, 16] {
         for fingerprint in [Fingerprint::Bits64, Fingerprint::Bits128] {
-            let options = Options { threads, fingerprint, ..Options::default() };
+            let options = Options { threads, identity: Identity::Fingerprints, fingerprint, ..Options::default() };
             assert!(assert_same_depth_first(&graph, &|_| true, options).distinct > 40_000);
         }
     }
@@ -182,7 +183,7 @@ fn searches_agree_on_the_liveness_of_large_graphs() {
 
         for (name, threads) in NAMES.into_iter().zip([2, 5, 3, 16]) {
             let fingerprint = if seed > 2 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
-            let options = Options { threads, fingerprint, ..Options::default() };
+            let options = Options { threads, identity: Identity::Fingerprints, fingerprint, ..Options::default() };
             let outcome = assert_same_depth_first(&graph, &|claim| claim == name, options);
             assert_eq!(verdict_of(&outcome, name), if has_bug { "violated" } else { "holds" }, "seed {seed}");
         }
@@ -199,7 +200,10 @@ fn nothing_depends_on_whether_states_are_kept() {
             let options = Options { max_states, ..one_thread() };
             let expected = told(&check_all(&graph, &options));
             for (threads, fingerprint) in [(1, Fingerprint::Bits128), (3, Fingerprint::Bits64)] {
-                let found = check_all(&erased, &Options { threads, fingerprint, ..options.clone() });
+                let found = check_all(
+                    &erased,
+                    &Options { threads, identity: Identity::Fingerprints, fingerprint, ..options.clone() },
+                );
                 assert_eq!(told(&found), expected, "{threads} threads, {max_states:?}");
             }
         }
@@ -249,7 +253,10 @@ fn nothing_depends_on_the_threads_or_the_fingerprint() {
     let one = check_all(&graph, &one_thread());
     assert!(one.distinct > 40_000 && one.depth > 12, "{} states, depth {}", one.distinct, one.depth);
     for (threads, fingerprint) in [(2, Fingerprint::Bits64), (5, Fingerprint::Bits64), (3, Fingerprint::Bits128)] {
-        let other = check_all(&graph, &Options { threads, fingerprint, ..Options::default() });
+        let other = check_all(
+            &graph,
+            &Options { threads, identity: Identity::Fingerprints, fingerprint, ..Options::default() },
+        );
         assert_eq!(told(&other), told(&one), "{threads} threads, {fingerprint:?}");
     }
 }

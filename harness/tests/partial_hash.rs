@@ -84,7 +84,16 @@ impl Catalogued for Counter {
 
     fn bounds() -> Vec<Bound> {
         let (constants, properties) = (Vec::new(), PropertySet::All);
-        vec![Bound { name: "ci", about: "", profile: Profile::Ci, constants, properties, expected: &[], counts: None }]
+        vec![Bound {
+            name: "ci",
+            about: "",
+            profile: Profile::Ci,
+            constants,
+            properties,
+            expected: &[],
+            counts: None,
+            keeps_fingerprints: false,
+        }]
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {

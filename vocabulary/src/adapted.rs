@@ -1,12 +1,12 @@
 //! A plain Stateright model with options for its check.
 
-use crate::{ActionFairness, Checkable, ClassIds, Describe, Plain, Strength, Temporal, Value};
+use crate::{ActionFairness, Checkable, ClassIds, Describe, Plain, Strength, Temporal, Value, refuse_described};
 use stateright::{Model, Path, Representative};
+use std::any::type_name;
 use std::hash::Hash;
 
 /// An unchanged Stateright model with fairness, symmetry, a check for deadlocks or a partial `Hash`. It is otherwise
-/// checked like a [`Plain`] one. So do not wrap a model that implements [`Describe`]: it would lose the properties that
-/// it states there.
+/// checked like a [`Plain`] one, so it refuses a model that implements [`Describe`].
 ///
 /// Fairness applies to the model's `eventually` properties. An action may belong to one weak and one strong class. The
 /// check panics if it meets an action in two classes of the same strength, and gives their names.
@@ -36,7 +36,16 @@ type Condition<S> = fn(&S) -> bool;
 
 impl<M: Model> Adapted<M> {
     /// Wraps a model without changing it.
+    ///
+    /// # Panics
+    /// If the model implements [`Describe`], since the wrapper would hide what it states there.
+    #[track_caller]
     pub fn new(model: M) -> Self {
+        refuse_described::<M>(
+            type_name::<M>(),
+            "`Adapted` would hide the properties that it states there. Check it without `Adapted`; \
+             `Describe::fairness` and `Describe::canonical` give it fairness and symmetry.",
+        );
         Self {
             plain: Plain(model),
             rules: Vec::new(),

@@ -47,6 +47,8 @@ pub struct Bound {
     pub expected: &'static [&'static str],
     /// Recorded result of an exhaustive search. A test verifies it.
     pub counts: Option<Counts>,
+    /// Whether a search keeps only the fingerprints of the states: see [`BoundRow::fingerprints`].
+    pub keeps_fingerprints: bool,
 }
 
 /// A row in a table of bounds, which [`Bound::from_rows`] turns into a [`Bound`].
@@ -59,6 +61,7 @@ pub struct BoundRow {
     expected: &'static [&'static str],
     is_deep: bool,
     counts: Option<Counts>,
+    keeps_fingerprints: bool,
 }
 
 /// The properties of a model that a bound checks.
@@ -182,7 +185,16 @@ impl BoundRow {
     /// Returns a row with the default constants, at which all properties must hold. A name that begins with `deep`
     /// selects that profile.
     pub const fn new(name: &'static str) -> Self {
-        Self { name, about: "", set: "", properties: PropertySet::All, expected: &[], is_deep: false, counts: None }
+        Self {
+            name,
+            about: "",
+            set: "",
+            properties: PropertySet::All,
+            expected: &[],
+            is_deep: false,
+            counts: None,
+            keeps_fingerprints: false,
+        }
     }
 
     /// Sets the constants that differ from the defaults, such as `"servers=5 crashes=1"`.
@@ -209,6 +221,13 @@ impl BoundRow {
         Self { is_deep: true, ..self }
     }
 
+    /// Keeps only the fingerprints of the states, and compares a sample of them with `==`, unless the command has
+    /// `--exact`. That is faster and needs far less memory, but a collision outside the sample hides a state.
+    #[must_use]
+    pub const fn fingerprints(self) -> Self {
+        Self { keeps_fingerprints: true, ..self }
+    }
+
     /// Records the result of an exhaustive search.
     #[must_use]
     pub const fn counts(self, counts: Counts) -> Self {
@@ -223,7 +242,7 @@ impl BoundRow {
 
     /// Returns the bound whose constants are `start` with the assignments of `set`. A later assignment wins.
     fn bound(&self, declared: &[Constant], start: &[(&'static str, Value)], set: &str) -> Bound {
-        let Self { name, about, properties, expected, counts, .. } = *self;
+        let Self { name, about, properties, expected, counts, keeps_fingerprints, .. } = *self;
         let assignments = set.split_whitespace().map(|text| text.split_once('=').unwrap_or((text, "")));
         let chosen = Constants::choose(declared, start, assignments.clone());
         let chosen = chosen.unwrap_or_else(|error| panic!("bound `{name}`: {error}"));
@@ -233,7 +252,7 @@ impl BoundRow {
         constants.sort_by_key(|(name, _)| order.iter().position(|other| other == name));
 
         let profile = if self.is_deep || name.starts_with("deep") { Profile::Deep } else { Profile::Ci };
-        Bound { name, about, profile, constants, properties, expected, counts }
+        Bound { name, about, profile, constants, properties, expected, counts, keeps_fingerprints }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_check::{Options, Outcome, check, memory};
+use proofmark_check::{Identity, Options, Outcome, check, memory};
 use proofmark_vocabulary::Plain;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{ActorModel, Id};
@@ -79,6 +79,7 @@ impl Job {
         let max_depth = self.depth.map(|depth| depth as u64);
         let options = Options {
             threads: self.threads,
+            identity: Identity::Fingerprints,
             max_depth,
             depth_first: self.subject == Subject::DepthFirst,
             ..Options::default()

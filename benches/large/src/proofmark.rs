@@ -36,7 +36,7 @@ pub fn measure(program: &Path, participants: u32, mode: Mode, directory: &Path) 
         command.args(["--memory", &format!("{memory_bytes}B"), option]).arg(directory.join("states"));
     };
     match mode {
-        Mode::InMemory => {}
+        Mode::InMemory => _ = command.args(["--fingerprint", "64"]),
         Mode::Spill { memory_bytes } => on_disk(&mut command, "--spill", memory_bytes),
         Mode::Checkpoint { memory_bytes } => on_disk(&mut command, "--checkpoint", memory_bytes),
         Mode::TwoProcesses => _ = command.args(["--processes", "2"]),

@@ -2,7 +2,7 @@
 
 use crate::{IS_OPTIMISED, bare};
 use clap::ValueEnum;
-use proofmark_check::{Options, Traversal, check, memory};
+use proofmark_check::{Identity, Options, Traversal, check, memory};
 use proofmark_vocabulary::{Checkable, Plain};
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
@@ -71,6 +71,7 @@ impl Subject {
 fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
     let options = Options {
         threads,
+        identity: if subject == Subject::Test { Identity::Equality } else { Identity::Fingerprints },
         memory: memory::safe_share(),
         fail_fast: subject == Subject::Test,
         depth_first: subject == Subject::DepthFirst,

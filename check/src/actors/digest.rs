@@ -2,13 +2,14 @@
 
 use crate::collections::intern::Pool;
 use crate::display::state_text;
+use crate::identity::Texts;
 use foldhash::quality::FixedState;
 use proofmark_child::internal::lock;
 use std::collections::HashSet;
 use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::{Add, Sub};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, OnceLock};
 
 /// A hash of 128 bits. That of a state is the sum over its parts, so a step changes only a few terms.
@@ -33,8 +34,10 @@ pub(super) struct Digested<T> {
     scope: Scope,
     /// All digests, if they depend on texts.
     taken: Mutex<HashSet<Digest, FixedState>>,
-    /// The number of times that the texts of equal values were compared.
-    compared: AtomicUsize,
+    /// The number of values that were equal to a known one.
+    repeated: AtomicUsize,
+    /// Whether two equal values had different texts, so that `==` omits a variable.
+    is_equality_partial: AtomicBool,
 }
 
 struct Entry<T> {
@@ -76,7 +79,14 @@ impl Sub for Digest {
 
 impl<T: PartialEq + Hash + Debug> Digested<T> {
     pub(super) fn new(kind: &'static str, scope: Scope) -> Self {
-        Self { pool: Pool::default(), kind, scope, taken: Mutex::default(), compared: AtomicUsize::new(0) }
+        Self {
+            pool: Pool::default(),
+            kind,
+            scope,
+            taken: Mutex::default(),
+            repeated: AtomicUsize::new(0),
+            is_equality_partial: AtomicBool::new(false),
+        }
     }
 
     /// Returns the number of a value, after adding it if it is new.
@@ -88,18 +98,27 @@ impl<T: PartialEq + Hash + Debug> Digested<T> {
              Hash cover the variables that == compares",
             self.kind
         );
-        if self.scope == Scope::Search
-            && let Some(equal) = equal
-            && self.compared.fetch_add(1, Relaxed) < COMPARED_TEXTS
-        {
-            let known = self.get(number);
-            assert!(
-                state_text::digest(known) == state_text::digest(&equal.value),
-                "{NEEDS_TEXT}, but these are equal and have different texts: {known:?} and {:?}",
-                equal.value
-            );
+        if let Some(equal) = equal {
+            self.compare_texts(self.get(number), &equal.value);
         }
         number
+    }
+
+    /// Compares the texts of a sample of the equal values.
+    fn compare_texts(&self, known: &T, equal: &T) {
+        let count = self.repeated.fetch_add(1, Relaxed);
+        let is_due = count < ALL_COMPARED || count.is_multiple_of(COMPARED_EVERY);
+        if is_due && !self.is_equality_partial() && Texts::of(known, equal).differ {
+            assert!(
+                self.scope == Scope::Process,
+                "{NEEDS_TEXT}, but these are equal and have different texts: {known:?} and {equal:?}"
+            );
+            self.is_equality_partial.store(true, Relaxed);
+        }
+    }
+
+    pub(super) fn is_equality_partial(&self) -> bool {
+        self.is_equality_partial.load(Relaxed)
     }
 
     #[inline]
@@ -150,7 +169,9 @@ fn mix(mut word: u64) -> u64 {
     word ^ word >> 33
 }
 
-const COMPARED_TEXTS: usize = 4096;
+/// The texts of so many first pairs of equal values are compared, and then those of one pair in [`COMPARED_EVERY`].
+const ALL_COMPARED: usize = 4096;
+const COMPARED_EVERY: usize = 64;
 
 const NEEDS_TEXT: &str = "with checkpoints or several processes, Debug must show exactly what == compares in the \
                           states, messages and history of an actor model";

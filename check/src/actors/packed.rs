@@ -62,6 +62,12 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory> Packed<A,
         }
     }
 
+    /// Returns whether the search has met equal parts with different texts. Only the first of them was explored.
+    pub(super) fn has_merged_parts(&self) -> bool {
+        let Parts { locals, events, histories, .. } = &self.parts;
+        locals.is_equality_partial() || events.is_equality_partial() || histories.is_equality_partial()
+    }
+
     fn initial(&self) -> &(PackedState, ActorModelState<A, H>) {
         self.initial.get_or_init(|| {
             let whole = self.actors.init_states().pop().expect("an actor model has one initial state");

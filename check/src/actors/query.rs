@@ -1,8 +1,7 @@
 //! Checks an actor model with the requests of a test.
 
 use super::digest::Scope;
-use super::{Actors, CheckableActor, CheckableHistory, pack};
-use crate::check::check_as;
+use super::{Actors, CheckableActor, CheckableHistory, check_packed, pack};
 use crate::control::{Options, Watch};
 use crate::model::{Query, with_query};
 use crate::results::Outcome;
@@ -20,5 +19,5 @@ pub fn check_actors<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHis
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
     let (packed, any) = pack(actors, Scope::Process);
-    check_as(&packed, &with_query(&any, query), selected, options, watch)
+    check_packed(actors, (&packed, &with_query(&any, query)), selected, options, watch)
 }

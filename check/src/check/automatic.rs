@@ -7,7 +7,6 @@
 use super::depth_first::judge;
 use super::probes::Probes;
 use super::{Abandoned, Check};
-use crate::identity::ALL_COMPARED;
 use crate::liveness::GraphClaim;
 use crate::results::{Cut, Outcome, Traversal};
 use crate::search::{ALL_TESTED, AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
@@ -34,8 +33,6 @@ enum Turns {
 /// The limits of the depth-first search, which depend on the speed of the build.
 #[derive(Clone, Copy)]
 struct Budget {
-    /// Number of states that the depth-first search compares in one pass.
-    max_archived: u64,
     /// Number of states that it visits in a few seconds.
     ordinary_states: u64,
     skips_turns: bool,
@@ -55,8 +52,7 @@ impl Check<'_> {
         // The order decides which states a limit leaves out, and which of an orbit's representatives are counted.
         let is_limited = options.max_states.is_some() || options.max_depth.is_some() || options.timeout.is_some();
         let depends_on_order = is_limited || options.symmetry || self.any.hash_omits().is_some();
-        let would_gain = !options.exact && options.tolerated.is_empty();
-        options.chooses_search && !options.depth_first && would_gain && !depends_on_order
+        options.chooses_search && !options.depth_first && options.tolerated.is_empty() && !depends_on_order
     }
 
     /// Runs a breadth-first search that has this stepper, and lets a depth-first one join it if the model is large.
@@ -105,9 +101,7 @@ impl Check<'_> {
     }
 
     fn budget(&self) -> Budget {
-        let is_memory_costly = self.options.is_optimised && self.any.has_heap_states();
         Budget {
-            max_archived: if is_memory_costly { 8_192 } else { ALL_COMPARED as u64 },
             ordinary_states: if self.options.is_optimised { 5_000_000 } else { 500_000 },
             skips_turns: self.options.skips_turns,
         }
@@ -123,7 +117,7 @@ fn take_turns(
     budget: Budget,
 ) -> Result<Turns, Failed> {
     let Some(handover) = breadth.hand_over() else { return Ok(Turns::Withdrawn(None)) };
-    let mut depth = DepthFirst::continuing(stepper, handover, budget.max_archived)?;
+    let mut depth = DepthFirst::continuing(stepper, handover)?;
 
     let mut spent = Spent::default();
     let mut probes = None;

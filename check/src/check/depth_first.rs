@@ -1,14 +1,13 @@
 //! A check that begins depth first, and continues breadth first if that finds something.
 
 use crate::collections::distinct::equal;
-use crate::control::{Engine, Options};
+use crate::control::{Engine, Identity, Options};
 use crate::liveness::GraphClaim;
 use crate::model::behaviour::Replay;
 use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order, OrderedModel, Unsteady, repeat_step, successors};
 use crate::paths::{ModelPanic, Panicked};
 use crate::results::{Compared, Counterexample, Cut, Finding, Outcome, Traversal};
 use crate::runtime::panics::isolate;
-use crate::search::recheck::complete_sample;
 use crate::search::{AnyStepper, DepthFirst, Descent, Failed, Lead, Observed, SearchState, evaluation};
 use crate::simulate::{Trace, minimise};
 use proofmark_vocabulary::{Describe, Model};
@@ -21,7 +20,7 @@ pub(super) fn choose(any: &AnyModel, options: &Options, claims: &Claims<AnyModel
         _ if options.max_depth.is_some() => Traversal::BreadthFirstForDepthLimit,
         // There might be no time left for the search that shows a violation.
         _ if options.timeout.is_some() && claims.needs_graph() => Traversal::BreadthFirstForLiveness,
-        _ if any.hash_omits().is_some() && !options.exact => Traversal::BreadthFirstForPartialHash,
+        _ if any.hash_omits().is_some() && options.identity != Identity::Exact => Traversal::BreadthFirstForPartialHash,
         _ => Traversal::DepthFirst,
     }
 }
@@ -50,9 +49,10 @@ pub(super) fn judge(
     witnessed: Vec<Vec<(&'static str, u64)>>,
     of_graph: &[GraphClaim],
 ) -> Result<Descended, Failed> {
-    let mut search = descent.finish(cut.is_none());
-    if cut.is_none() {
-        complete_sample(&mut search, u64::MAX)?;
+    let search = descent.finish(cut.is_none());
+    // Only a breadth-first search has the path to such a step.
+    if cut.is_none() && !search.of_successors.is_empty() {
+        return Ok(Err(Lead::Inconclusive));
     }
     let mut observed = Observed::default();
     let mut outcome = evaluation::outcome(search, cut, witnessed, of_graph, &mut observed)?;

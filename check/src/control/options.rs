@@ -26,9 +26,8 @@ pub struct Options {
     pub fail_fast: bool,
     /// Properties whose failure does not end a `fail_fast` search: those that the bound expects to fail.
     pub tolerated: Vec<String>,
-    /// Whether all states are kept in memory and compared with `==`, even if the model declares that its `Hash` omits
-    /// variables. By default, a large search compares only a sample.
-    pub exact: bool,
+    /// The way in which states are told apart.
+    pub identity: Identity,
     /// Whether the search is depth first. That is faster and needs less memory if states own memory on the heap, but
     /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search has the result.
@@ -38,11 +37,9 @@ pub struct Options {
     pub chooses_search: bool,
     /// Whether that depth-first search runs alone until it ends, so that the machine's load does not change the work.
     pub skips_turns: bool,
-    /// Whether a test runs the search. It then expects a small model, and keeps all its first states to compare them.
-    /// With [`Options::fail_fast`], it also judges liveness on growing prefixes.
+    /// Whether a test runs the search. With [`Options::fail_fast`], it then judges liveness on growing prefixes.
     pub is_test: bool,
-    /// Whether the model was compiled with optimisation. A test then keeps fewer of its first states, since their
-    /// memory would cost a large model more time than a second pass costs a small one.
+    /// Whether the model was compiled with optimisation. That decides which models a depth-first search soon ends.
     pub is_optimised: bool,
     /// Whether [`Options::memory`] is the [`safe_share`](crate::memory::safe_share) of this moment, which other
     /// processes may claim too. The search then lowers it as they grow.
@@ -58,6 +55,20 @@ pub enum Engine {
     Stateright,
 }
 
+/// The way in which a search tells states apart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Identity {
+    /// It keeps all states in memory and compares them with `==`, unless the model declares that its `Hash` omits
+    /// variables on purpose. A search on disk or with several processes uses fingerprints instead.
+    #[default]
+    Equality,
+    /// It compares all states with `==` in spite of such a declaration.
+    Exact,
+    /// It keeps only their fingerprints, and compares a sample with `==`. That is faster and needs far less memory,
+    /// but a collision outside the sample hides a state.
+    Fingerprints,
+}
+
 /// Width of the fingerprints that identify states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fingerprint {
@@ -68,7 +79,7 @@ pub enum Fingerprint {
 }
 
 impl Default for Options {
-    /// One thread a processor, 64-bit fingerprints, no limit.
+    /// One thread a processor, whole states, no limit.
     fn default() -> Self {
         Self {
             engine: Engine::Native,
@@ -81,7 +92,7 @@ impl Default for Options {
             timeout: None,
             fail_fast: false,
             tolerated: Vec::new(),
-            exact: false,
+            identity: Identity::Equality,
             depth_first: false,
             chooses_search: false,
             skips_turns: false,

@@ -3,7 +3,8 @@
 use crate::display::state_text::digest;
 use crate::model::{AnyState, ErasedState};
 use crate::results::Collision;
-use crate::runtime::panics::isolate;
+use crate::runtime::panics::tolerate;
+use std::fmt::Debug;
 
 /// The findings of those comparisons.
 #[derive(Default)]
@@ -17,7 +18,7 @@ pub(crate) struct Comparisons {
 
 /// A choice of the first events, and then of ever fewer: their number grows with the logarithm of all events.
 #[derive(Default)]
-pub(super) struct Schedule {
+pub(crate) struct Schedule {
     events: u64,
     next: u64,
 }
@@ -26,7 +27,7 @@ impl Comparisons {
     /// Takes note of two states with one fingerprint. `are_equal` is the result of `==`.
     #[inline]
     pub(crate) fn note(&mut self, known: &dyn ErasedState, state: &dyn ErasedState, are_equal: bool) {
-        if !are_equal || self.of_texts.is_due(FIRST_TEXTS) {
+        if !are_equal || self.of_texts.is_due() {
             self.examine(&AnyState::copy_of(known), state);
         }
     }
@@ -37,17 +38,40 @@ impl Comparisons {
             self.collision.get_or_insert_with(|| Collision::of(known, state));
             return;
         }
+        self.is_equality_partial |= Texts::of(known, state).differ;
+    }
+}
 
-        // The digest ignores the order of sets and maps, but takes longer.
-        let differ = || format!("{known:?}") != format!("{state:?}") && digest(known) != digest(state);
-        self.is_equality_partial |= isolate(differ).unwrap_or(false);
+/// The result of comparing the `Debug` texts of two states.
+#[derive(Default)]
+pub(crate) struct Texts {
+    /// Whether they differ in more than the order of sets and maps.
+    pub(crate) differ: bool,
+    /// The length of one of them.
+    pub(super) length: usize,
+}
+
+impl Texts {
+    pub(crate) fn of(one: &dyn Debug, other: &dyn Debug) -> Self {
+        let compare = || {
+            let text = format!("{one:?}");
+            // The digest ignores the order, but takes longer.
+            Self { differ: text != format!("{other:?}") && digest(one) != digest(other), length: text.len() }
+        };
+        tolerate(compare).unwrap_or_default()
     }
 }
 
 impl Schedule {
+    /// Counts a pair of equal states, and returns whether their texts are to be compared.
+    #[inline]
+    pub(crate) fn is_due(&mut self) -> bool {
+        self.is_due_after(FIRST_TEXTS)
+    }
+
     /// Counts an event, and returns whether it is chosen. The `first` events all are.
     #[inline]
-    pub(super) fn is_due(&mut self, first: u64) -> bool {
+    pub(super) fn is_due_after(&mut self, first: u64) -> bool {
         self.events += 1;
         let is_due = self.events > self.next;
         if is_due {

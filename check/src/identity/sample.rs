@@ -4,7 +4,6 @@
 //! colliding states are chosen together. That number is chosen anew for each level.
 
 use super::by_print::ByPrint;
-use super::census::Census;
 use super::fingerprint::Print;
 use crate::model::{AnyModel, AnyState, ErasedState};
 use crate::results::Collision;
@@ -13,8 +12,6 @@ use crate::runtime::panics::isolate;
 /// The sample of a search. Its content depends only on the sequence of the pieces that it has merged.
 pub(crate) struct Sample {
     rate: Rate,
-    /// The first states of a test. The sample itself begins once this is full, and takes it over at the next level.
-    census: Option<Census>,
     /// The states that were first found in the current level.
     level: ByPrint<AnyState>,
     /// The states of earlier levels, each with its rank within its level. The highest ranks are dropped first.
@@ -97,11 +94,6 @@ impl Sample {
         Self::with_effort(Effort::for_all_of(model), memory)
     }
 
-    /// Makes an empty sample keep as many first states as a recheck would, unless it selects none.
-    pub(crate) fn begin_census(&mut self, model: &AnyModel) {
-        self.census = self.is_active().then(|| Census::new(Effort::for_all_of(model), self.rate.budget));
-    }
-
     fn with_effort(effort: Effort, memory: Option<u64>) -> Self {
         let budget = budget_within(MAX_BYTES, memory);
         Self { rate: Rate { mask: 0, budget, effort, is_complete: true, ..Rate::NONE }, ..Self::none() }
@@ -117,7 +109,6 @@ impl Sample {
     pub(crate) fn none() -> Self {
         Self {
             rate: Rate::NONE,
-            census: None,
             level: ByPrint::default(),
             earlier: ByPrint::default(),
             levels: 0,
@@ -127,15 +118,7 @@ impl Sample {
     }
 
     pub(crate) fn rate(&self) -> Rate {
-        match &self.census {
-            Some(census) if self.is_complete() => Rate { effort: census.effort, ..self.rate },
-            _ => self.rate,
-        }
-    }
-
-    /// Returns the states that need not be selected again.
-    pub(crate) fn census(&self) -> Option<&Census> {
-        self.census.as_ref()
+        self.rate
     }
 
     /// Returns whether it selects any states.
@@ -146,11 +129,6 @@ impl Sample {
     /// Returns whether all states were compared.
     pub(crate) fn is_complete(&self) -> bool {
         self.rate.is_complete
-    }
-
-    /// Records that all states were compared by other means.
-    pub(crate) fn mark_complete(&mut self) {
-        self.rate.is_complete = true;
     }
 
     /// Returns whether so many states fit, judging by those that were weighed so far.
@@ -165,21 +143,14 @@ impl Sample {
 
     /// Returns all states that it keeps, those of early levels first.
     pub(crate) fn states(&self) -> Vec<(Print, AnyState)> {
-        let census = self.census.iter().flat_map(Census::states).cloned();
         let earlier = self.earlier.entries().iter().map(|(print, (state, _))| (*print, state.clone()));
-        census.chain(earlier).chain(self.level.entries().iter().cloned()).collect()
+        earlier.chain(self.level.entries().iter().cloned()).collect()
     }
 
     /// Prepares for the successors of a level of `width` states.
     pub(crate) fn begin_level(&mut self, width: u64) {
         if !self.is_active() {
             return;
-        }
-        if let Some(census) = &mut self.census {
-            census.end_level();
-        }
-        if let Some(census) = self.census.take_if(|_| !self.rate.is_complete) {
-            self.take_over(&census);
         }
 
         // The level that has just ended stays whole, since a state often collides with its parent.
@@ -195,15 +166,6 @@ impl Sample {
         let is_affordable = self.rate.is_complete || self.copies <= all as u64 + 2 * self.found / (sustained + 1);
         self.rate.mask = if is_affordable { 0 } else { sustained };
         self.rate.expected = sustained.max(width.div_ceil(PER_LEVEL).next_power_of_two() - 1);
-    }
-
-    /// Keeps a sample of each level of a census that is full.
-    fn take_over(&mut self, census: &Census) {
-        for (depth, states) in census.levels().enumerate() {
-            let mask = states.len().div_ceil(self.rate.effort.capacity / 8).next_power_of_two() as u64 - 1;
-            let selected = states.iter().filter(|(print, _)| print.low & mask == 0);
-            self.add_earlier(selected.cloned().collect(), depth == 0);
-        }
     }
 
     /// Ranks the states of a level that has ended, and keeps them.
@@ -227,9 +189,8 @@ impl Sample {
     }
 
     /// Compares the states of the next piece with each other and with those before them, and keeps the new ones.
-    pub(crate) fn merge(&mut self, piece: Selected) -> Option<Collision> {
+    pub(crate) fn merge(&mut self, mut piece: Selected) -> Option<Collision> {
         let mut least = LeastCollision::default();
-        let mut piece = self.merge_into_census(piece, &mut least);
         // The piece was expanded before those ahead of it were merged, which may have lowered the rate.
         if self.rate.mask != 0 {
             piece.states.retain(|print, _| self.rate.selects(print));
@@ -252,24 +213,6 @@ impl Sample {
         self.rate = piece.rate;
         self.rate.fit(&mut self.level, self.earlier.len());
         least.0.map(|(_, one, other)| Collision::of(&one, &other))
-    }
-
-    /// Compares the states of a piece with the census, and adds the new ones. Returns those for which it has no room.
-    fn merge_into_census(&mut self, piece: Selected, least: &mut LeastCollision) -> Selected {
-        let Some(census) = &mut self.census else { return piece };
-        let mut rest = Selected::new(piece.rate);
-        for (print, (state, second)) in piece.states.into_entries() {
-            if let Some(known) = census.get(print) {
-                least.compare(print, known, state, second);
-            } else if self.rate.is_complete && !census.is_full() {
-                least.note(print, &state, second);
-                census.push(print, state);
-            } else {
-                self.rate.is_complete = false;
-                rest.states.push(print, (state, second));
-            }
-        }
-        rest
     }
 
     /// Weighs a state of a piece that may double the level. A long series of narrow levels is weighed now and then.
@@ -303,7 +246,7 @@ impl LeastCollision {
 }
 
 /// Returns the bytes that kept states may occupy: `wanted`, but at most a sixteenth of the process's limit.
-pub(crate) fn budget_within(wanted: usize, memory: Option<u64>) -> usize {
+pub(super) fn budget_within(wanted: usize, memory: Option<u64>) -> usize {
     memory.map_or(wanted, |limit| wanted.min((limit / 16) as usize))
 }
 
@@ -409,10 +352,10 @@ const HEAP_STATES: Effort = Effort { all: 1 << 11, capacity: 1 << 11, sustained:
 const ALL_HEAP_STATES: Effort = Effort { heap_per_character: 2, ..FLAT_STATES };
 
 /// Number of states up to which a search compares all of them.
-pub(crate) const ALL_COMPARED: usize = 1 << 16;
+const ALL_COMPARED: usize = 1 << 16;
 
 /// Bytes that the kept states may occupy.
-pub(crate) const MAX_BYTES: usize = 64 << 20;
+pub(super) const MAX_BYTES: usize = 64 << 20;
 
 /// The capacity for states of any size. A level gives up a rate that is higher than expected after as many states.
 const LEAST_STATES: usize = 64;

@@ -197,7 +197,7 @@ impl Sampler {
     /// Compares a state with the kept one of its fingerprint, or keeps a copy if it is selected.
     #[inline]
     pub(crate) fn offer(&mut self, print: Print, state: &dyn ErasedState) {
-        let pins = self.pins.is_due(FIRST_PINS);
+        let pins = self.pins.is_due_after(FIRST_PINS);
         let (word, bits) = self.sample.filter_bits(print);
         if pins || print.low & self.mask == 0 || word.load(Relaxed) & bits == bits {
             self.compare(print, state, pins);

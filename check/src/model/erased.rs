@@ -2,6 +2,7 @@
 //! compiled once for this type, instead of once for each model.
 
 use super::query::Query;
+use super::state_list::StateList;
 use crate::collections::compact;
 use crate::display::state_text::digest;
 use crate::results::Compared;
@@ -11,7 +12,6 @@ use proofmark_vocabulary::{
 };
 use stateright::Path;
 use std::any::Any;
-use std::cell::LazyCell;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -100,15 +100,7 @@ impl AnyState {
     /// Returns whether a state equals this one, which [`Self::copy_of`] made.
     pub(crate) fn is(&self, state: &dyn ErasedState) -> bool {
         let state = innermost(state);
-        state.equals(self) || Self::equal_to(state)(self)
-    }
-
-    /// Returns a test for copies of a state. States that are not equal to themselves, such as those with a NaN, are
-    /// compared by their text.
-    pub(crate) fn equal_to(state: &dyn ErasedState) -> impl Fn(&Self) -> bool {
-        let state = innermost(state);
-        let text = LazyCell::new(move || (!state.is_itself()).then(|| digest(state)));
-        move |copy| state.equals(copy) || text.is_some_and(|text| !copy.0.is_itself() && text == digest(copy))
+        state.equals(self) || are_alike(self.erased(), state)
     }
 
     /// Returns the state itself.
@@ -520,6 +512,7 @@ impl<D: Describe> AnyRefinement<AnyModel> for OfRefinement<D> {
 /// A state of any model.
 pub(crate) trait ErasedState: Any + Debug + Send + Sync {
     fn copy(&self) -> AnyState;
+    fn empty_list(&self) -> Box<dyn StateList>;
     fn is_itself(&self) -> bool;
     fn equals(&self, other: &AnyState) -> bool;
     fn hash_into(&self, hasher: &mut dyn Hasher);
@@ -528,6 +521,10 @@ pub(crate) trait ErasedState: Any + Debug + Send + Sync {
 impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState for S {
     fn copy(&self) -> AnyState {
         AnyState::new(self.clone())
+    }
+
+    fn empty_list(&self) -> Box<dyn StateList> {
+        Box::new(Vec::<S>::new())
     }
 
     #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
@@ -545,8 +542,13 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState fo
 }
 
 /// Returns the state of the model itself, however often its type was erased.
-fn innermost(state: &dyn ErasedState) -> &dyn ErasedState {
+pub(crate) fn innermost(state: &dyn ErasedState) -> &dyn ErasedState {
     (state as &dyn Any).downcast_ref::<AnyState>().map_or(state, |outer| innermost(outer.erased()))
+}
+
+/// Returns whether two states are not equal to themselves, like those with a NaN, and have the same text.
+pub(crate) fn are_alike(one: &dyn ErasedState, other: &dyn ErasedState) -> bool {
+    !other.is_itself() && !one.is_itself() && digest(one) == digest(other)
 }
 
 trait ErasedAction: Any + Debug + Send + Sync {

@@ -14,6 +14,12 @@ pub struct Comparison {
     /// The variables that the model's `Hash` omits on purpose, if the search has relied on that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hash_omits: Option<&'static str>,
+    /// Whether two equal states had different `Debug` texts, so that `==` omits a variable. Only a sample is compared.
+    #[serde(skip)]
+    pub(crate) is_equality_partial: bool,
+    /// Whether whole states have filled the memory, and a search by fingerprints would get further.
+    #[serde(skip)]
+    pub favours_fingerprints: bool,
     /// Two unequal states with the same fingerprint, if the search met any. It then kept such states apart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collision: Option<Collision>,
@@ -100,7 +106,7 @@ impl Comparison {
             )),
             (None, Compared::All) => Some("all states were compared with ==".to_owned()),
             (None, Compared::Sample) => {
-                Some("a sample of the states was compared with ==; --exact compares all, in memory".to_owned())
+                Some("only fingerprints were kept, and a sample of the states was compared with ==".to_owned())
             }
             (None, Compared::Parts) => {
                 Some("all actor states, messages and histories were compared with ==".to_owned())

@@ -157,7 +157,6 @@ impl<'a> BreadthFirst<'a> {
             initial_states: initial_states as u32,
             frontier: Inherited { pieces, order: self.search.order, current: 0..0 },
             sampled: self.search.sample.is_active().then(|| self.search.sample.states()),
-            is_sample_complete: self.search.sample.is_complete(),
             goals,
         })
     }

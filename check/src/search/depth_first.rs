@@ -3,7 +3,6 @@
 //! Threads run freely within a round, which lasts some milliseconds. Between two rounds, one thread merges their
 //! results, checks the limits and lets the visited set grow.
 
-mod archives;
 mod continuation;
 mod exchange;
 mod worker;
@@ -19,7 +18,7 @@ use super::stack::Stack;
 use super::state::SearchState;
 use super::stepper::AnyStepper;
 use super::visited::{PARTITIONS, Partition, owner};
-use crate::identity::{Print, Sample, Sampler, SharedSample};
+use crate::identity::{Key, Print, Sample, Sampler, SharedSample};
 use crate::liveness::Graph;
 use crate::model::{AnyState, Evidence};
 use crate::paths::Panicked;
@@ -42,10 +41,6 @@ pub(crate) struct DepthFirst<'a> {
     roots: Vec<u32>,
     /// The frontier of the breadth-first search that it continues, if any.
     inherited: Option<Inherited>,
-    /// The sample of that search, while the workers have archives.
-    inherited_sample: Vec<(Print, AnyState)>,
-    /// Number of visited states up to which the workers have archives.
-    max_archived: u64,
     /// The goals that a path must pass before it ends, if a dead end is to end the search.
     goals: Option<Goals>,
     /// The [work](SearchState::work) after which the workers share their stacks.
@@ -109,8 +104,6 @@ impl<'a> DepthFirst<'a> {
             pool: threads::start(threads)?,
             roots: Vec::new(),
             inherited: None,
-            inherited_sample: Vec::new(),
-            max_archived: 0,
             goals: None,
             splits_from: 0,
             search,
@@ -166,10 +159,7 @@ impl<'a> DepthFirst<'a> {
                 return Ok(Descent::Abandoned(lead));
             }
             if !self.has_waiting() {
-                return Ok(match self.finish_archives()? {
-                    Some(lead) => Descent::Abandoned(lead),
-                    None => Descent::Ended(self.search.state_limit_reached()),
-                });
+                return Ok(Descent::Ended(self.search.state_limit_reached()));
             }
             if pause.is_some_and(|pause| Instant::now() >= pause) {
                 return Ok(Descent::Paused);
@@ -250,7 +240,6 @@ impl<'a> DepthFirst<'a> {
         let may_split = self.search.work() >= self.splits_from;
         let end = Instant::now() + ROUND;
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
-        let archive_room = self.max_archived.saturating_sub(self.search.distinct);
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
         self.exchange.begin_round();
         let task = Task {
@@ -259,7 +248,6 @@ impl<'a> DepthFirst<'a> {
             round: Round { known: Some(Known::Shared(&shared)), goals: self.goals.as_ref(), ..self.search.round() },
             exchange: &self.exchange,
             quota,
-            archive_room,
             most_work: if may_split { u64::MAX } else { self.splits_from - self.search.work() },
             may_split,
             end: pause.map_or(end, |pause| pause.min(end)),
@@ -310,12 +298,6 @@ impl<'a> DepthFirst<'a> {
             return Ok(Some(Lead::Inconclusive));
         }
 
-        if self.are_archives_full()
-            && let Some(lead) = self.replace_archives_with_sample()?
-        {
-            return Ok(Some(lead));
-        }
-
         let stack_bytes = || self.workers.iter().map(|worker| worker.stack.bytes()).sum::<usize>();
         let is_too_deep = self.workers.iter().any(|worker| worker.is_too_deep);
         Ok((is_too_deep || is_cautious && stack_bytes() > MOST_STACK_BYTES).then_some(Lead::TooDeep))
@@ -325,6 +307,7 @@ impl<'a> DepthFirst<'a> {
     /// followed beyond the boundary.
     fn may_depend_on_order(&mut self) -> bool {
         self.workers.iter_mut().filter_map(Worker::comparisons).any(|found| found.is_equality_partial)
+            || matches!(self.search.key, Key::Exact(table) if table.is_equality_partial())
             || self.search.graph.as_ref().is_some_and(Graph::leaves_boundary)
     }
 }

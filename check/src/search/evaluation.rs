@@ -30,6 +30,9 @@ pub(crate) fn outcome(
     of_behaviours: &[GraphClaim],
     observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
+    if cut.is_none() {
+        search.findings.absorb(&mut search.of_successors);
+    }
     let graph = search.graph.take();
     let mut properties = safety(&search, witnessed, cut.is_none())?;
     let compared = search.compared();

@@ -1,8 +1,7 @@
 //! The frontier: states that were found and are to be expanded.
 
-use super::archive::Archive;
-use crate::identity::{Print, estimate_bytes};
-use crate::model::{AnyState, ErasedState};
+use crate::identity::estimate_bytes;
+use crate::model::AnyState;
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -45,9 +44,6 @@ pub(crate) trait States: Any + Send + Sync {
     /// Returns a copy of the state at that index.
     fn copy(&self, index: usize) -> Option<AnyState>;
 
-    /// Returns the state at that index.
-    fn erased(&self, index: usize) -> &dyn ErasedState;
-
     /// Estimates the bytes of the last state.
     fn bytes_of_last(&self) -> usize;
 
@@ -59,9 +55,6 @@ pub(crate) trait States: Any + Send + Sync {
 
     /// Removes all states, and returns those of each group. The indices ascend, also from one group to the next.
     fn split(&mut self, groups: &[Vec<u32>]) -> Vec<Box<dyn States>>;
-
-    /// Moves all states, which have these fingerprints, to an archive.
-    fn move_to_archive(&mut self, prints: &[Print], archive: &mut Archive);
 
     /// Returns a copy of all states.
     fn duplicate(&self) -> Box<dyn States>;
@@ -157,10 +150,6 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
         self.get(index).cloned().map(AnyState::new)
     }
 
-    fn erased(&self, index: usize) -> &dyn ErasedState {
-        &self[index]
-    }
-
     fn bytes_of_last(&self) -> usize {
         self.last().filter(|_| std::mem::needs_drop::<S>()).map_or(size_of::<S>(), |state| estimate_bytes(state))
     }
@@ -188,13 +177,6 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
             all.push(Box::new(kept));
         }
         all
-    }
-
-    fn move_to_archive(&mut self, prints: &[Print], archive: &mut Archive) {
-        let mut archive = archive.typed();
-        while let Some(state) = self.pop() {
-            archive.add(prints[Vec::len(self)], state);
-        }
     }
 
     fn duplicate(&self) -> Box<dyn States> {

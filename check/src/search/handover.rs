@@ -19,8 +19,6 @@ pub(crate) struct Handover<'a> {
     pub(super) frontier: Inherited,
     /// The states of the sample, if there is one.
     pub(super) sampled: Option<Vec<(Print, AnyState)>>,
-    /// Whether those are all states so far.
-    pub(super) is_sample_complete: bool,
     /// The goals that a path must pass before it ends, if a dead end is to end the search.
     pub(super) goals: Option<Goals>,
 }

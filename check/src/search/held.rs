@@ -140,7 +140,7 @@ impl Held {
     /// Inserts a fingerprint with this home word. Returns whether it was new, and its ID or else 0.
     #[expect(clippy::inline_always, reason = "the compiler would call it for each step")]
     #[inline(always)]
-    pub(crate) fn insert_one(&mut self, partitions: &[SharedPartition<'_>], print: Print, home: u64) -> (bool, u32) {
+    fn insert_one(&mut self, partitions: &[SharedPartition<'_>], print: Print, home: u64) -> (bool, u32) {
         let owner = owner(print);
         let mut id = 0;
         if let Some(ids) = &mut self.ids {

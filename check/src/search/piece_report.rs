@@ -12,6 +12,9 @@ pub(crate) struct PieceReport {
     pub(crate) of_states: Findings,
     /// Evidence in their steps.
     pub(crate) of_steps: Findings,
+    /// Their steps to a state that violates an invariant. A search of several processes does not look for those.
+    #[serde(skip)]
+    pub(crate) of_successors: Findings,
     pub(crate) tally: Tally,
     /// Number of states in the piece.
     pub(crate) taken: u64,
@@ -41,6 +44,7 @@ impl PieceReport {
         Self {
             of_states: Findings::new(claims),
             of_steps: Findings::new(claims),
+            of_successors: Findings::new(claims),
             tally: Tally::new(kinds),
             taken: 0,
             stopped: false,

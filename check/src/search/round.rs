@@ -5,7 +5,7 @@ use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
 use super::visited::{Batch, Origin, PARTITIONS, owner};
 use crate::control::{Options, Watch};
-use crate::identity::{Census, Fingerprinter, Key, Print, Rate, Sampler, Selected};
+use crate::identity::{Fingerprinter, Key, Print, Rate, Sampler, Schedule, Selected};
 use crate::liveness::{ClassSet, Position, Recording};
 use crate::model::{ErasedState, Findings, Order};
 use crate::paths::{Origins, Question};
@@ -20,8 +20,8 @@ pub(crate) struct Round<'a> {
     pub(crate) key: Key<'a>,
     /// The rule that selects successors for the sample.
     pub(crate) rate: Rate,
-    /// The states that the sample has in any case. A successor that equals one of them is not copied.
-    pub(crate) census: Option<&'a Census>,
+    /// Whether each successor is tested for a violated invariant, also one that equals a known state.
+    pub(crate) judges_successors: bool,
     pub(crate) symmetry: bool,
     /// Claims that have a finding are not judged again.
     pub(crate) findings: &'a Findings,
@@ -49,7 +49,7 @@ impl<'a> Round<'a> {
             fingerprinter: Fingerprinter::new(options.fingerprint),
             key,
             rate,
-            census: None,
+            judges_successors: false,
             symmetry: options.symmetry,
             findings,
             stop,
@@ -79,7 +79,7 @@ impl Stop<'_> {
     }
 
     /// Returns whether the process exceeds its memory limit. Measures only if enough time has passed since `measured`.
-    pub(super) fn exceeds_memory(&self, measured: &mut Instant) -> bool {
+    pub(crate) fn exceeds_memory(&self, measured: &mut Instant) -> bool {
         let Some(limit) = self.memory.filter(|_| measured.elapsed() >= MEASURED_EVERY) else { return false };
         *measured = Instant::now();
         let resident = memory::resident();
@@ -99,6 +99,8 @@ pub(crate) struct Work {
     pub(crate) selected: Selected,
     /// The sample of a depth-first search, which takes the place of `selected`.
     pub(crate) sampler: Option<Sampler>,
+    /// The successors of an exact search whose texts are compared with those of the equal states in its table.
+    of_texts: Schedule,
     pub(crate) report: PieceReport,
     pub(crate) recording: Recording,
     /// Number of the state that the model is measured about.
@@ -117,6 +119,7 @@ impl Work {
             held: Held::default(),
             selected: Selected::new(Rate::NONE),
             sampler: None,
+            of_texts: Schedule::default(),
             report,
             recording: Recording::default(),
             number: 0,
@@ -146,13 +149,14 @@ impl Work {
         batch.push(print, round.fingerprinter.is_wide(), origin);
     }
 
-    /// Offers a successor to the sample.
+    /// Offers a successor to the sample of states or, in an exact search, to that of texts.
     #[expect(clippy::inline_always, reason = "the compiler would call it for each step")]
     #[inline(always)]
     pub(crate) fn offer(&mut self, round: &Round<'_>, print: Print, state: &dyn ErasedState) {
-        match (&mut self.sampler, round.census) {
+        match (&mut self.sampler, round.key) {
             (Some(sampler), _) => sampler.offer(print, state),
-            (None, Some(census)) if census.has(print, state) => {}
+            (None, Key::Exact(table)) if self.of_texts.is_due() => table.compare_texts(print, state),
+            (None, Key::Exact(_)) => {}
             (None, _) => self.selected.offer(print, state),
         }
     }
@@ -168,18 +172,6 @@ impl Work {
         }
         self.held.push(successor);
         true
-    }
-
-    /// Inserts a successor into the visited set of a depth-first search at once, and returns whether it was new.
-    pub(crate) fn insert(&mut self, round: &Round<'_>, print: Print, label: Option<ClassSet>) -> bool {
-        let Some(Known::Shared(partitions)) = round.known else { unreachable!("the search is depth first") };
-        let home = partitions[owner(print)].home_word(print);
-        let (is_new, id) = self.held.insert_one(partitions, print, home);
-        if let Some(label) = label {
-            self.recording.push_step(label);
-            self.recording.target_ids.push(id);
-        }
-        is_new
     }
 
     /// Ends the record of the state that was taken from a stack, and replaces its ID there with those of its children.

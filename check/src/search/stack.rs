@@ -1,10 +1,8 @@
 //! The stack of one thread in a depth-first search.
 
-use super::archive::Archive;
 use super::frontier::{States, take_odd};
 use super::stepper::AnyStepper;
-use crate::identity::Print;
-use crate::model::{AnyState, ErasedState};
+use crate::model::AnyState;
 
 /// States that wait to be expanded, and their ancestors. The ancestors make a counterexample without any log.
 pub(crate) struct Stack {
@@ -12,12 +10,8 @@ pub(crate) struct Stack {
     pub(crate) waiting: Box<dyn States>,
     /// The ID of each waiting state. Empty unless the state graph is kept.
     pub(crate) ids: Vec<u32>,
-    /// The fingerprint of each waiting state. Valid only while there is an archive.
-    pub(crate) prints: Vec<Print>,
     /// The path from an initial state to the state that was taken last.
     pub(crate) path: Box<dyn States>,
-    /// The fingerprint of each state of the path. Valid only while there is an archive.
-    pub(crate) path_prints: Vec<Print>,
     /// For each state of the path, the goals that were not reached up to it. Empty unless dead ends are sought.
     pub(crate) pending_goals: Vec<u64>,
     pub(crate) marks: Marks,
@@ -33,9 +27,7 @@ impl Stack {
         Self {
             waiting: stepper.empty_states(),
             ids: Vec::new(),
-            prints: Vec::new(),
             path: stepper.empty_states(),
-            path_prints: Vec::new(),
             pending_goals: Vec::new(),
             marks: Marks::default(),
         }
@@ -47,26 +39,12 @@ impl Stack {
         let other = Self {
             waiting: self.waiting.take_odd(),
             ids: take_odd(&mut self.ids),
-            prints: take_odd(&mut self.prints),
             path: self.path.duplicate(),
-            path_prints: self.path_prints.clone(),
             pending_goals: self.pending_goals.clone(),
             marks: Marks(self.marks.0.iter().map(|mark| mark / 2).collect()),
         };
         self.marks.0.iter_mut().for_each(|mark| *mark = mark.div_ceil(2));
         other
-    }
-
-    /// Moves the path of a stack without waiting states to an archive.
-    pub(crate) fn archive_path(&mut self, archive: &mut Archive) {
-        self.path.move_to_archive(&self.path_prints, archive);
-        self.path_prints.clear();
-    }
-
-    /// Returns the states whose fingerprints it has, each with that fingerprint.
-    pub(crate) fn fingerprinted(&self) -> impl Iterator<Item = (Print, &dyn ErasedState)> {
-        let path = self.path_prints.iter().enumerate().map(|(index, &print)| (print, self.path.erased(index)));
-        path.chain(self.prints.iter().enumerate().map(|(index, &print)| (print, self.waiting.erased(index))))
     }
 
     /// Estimates the bytes of all its states from the last one of the path.

@@ -39,6 +39,11 @@ pub(crate) struct SearchState<'a> {
     /// The state graph, if a claim needs it.
     pub(crate) graph: Option<Graph>,
     pub(crate) findings: Findings,
+    /// See [`Round::judges_successors`].
+    pub(crate) judges_successors: bool,
+    /// The first steps to a state that violates an invariant. They count only if the search ends without expanding
+    /// such a state, which shows that the invariant reads a variable that `==` omits.
+    pub(crate) of_successors: Findings,
     pub(crate) distinct: u64,
     pub(crate) depth: u64,
     pub(crate) levels: Levels,
@@ -71,6 +76,8 @@ impl<'a> SearchState<'a> {
             roots: Roots::new(any.clone(), order),
             graph: claims.needs_graph().then(|| Graph::new(PARTITIONS)),
             findings: Findings::new(claims.len()),
+            judges_successors: false,
+            of_successors: Findings::new(claims.len()),
             distinct: 0,
             depth: 0,
             levels: Levels::default(),
@@ -87,6 +94,8 @@ impl<'a> SearchState<'a> {
             tally: self.tally.clone(),
             graph: self.graph.as_ref().map(Graph::with_ids),
             findings: self.findings.clone(),
+            judges_successors: self.judges_successors,
+            of_successors: self.of_successors.clone(),
             distinct: self.distinct,
             ..Self::new(model, self.key, self.claims, self.options, self.watch, self.started)
         }
@@ -115,6 +124,7 @@ impl<'a> SearchState<'a> {
     pub(crate) fn take_evidence(&mut self, report: &mut PieceReport) {
         self.findings.absorb(&mut report.of_states);
         self.findings.absorb(&mut report.of_steps);
+        self.of_successors.absorb(&mut report.of_successors);
     }
 
     /// Takes over the report of the next piece.
@@ -226,7 +236,8 @@ impl<'a> SearchState<'a> {
     /// Returns the inputs of the next round.
     pub(crate) fn round(&self) -> Round<'_> {
         let round = Round::new(self.order, self.key, self.sample.rate(), self.options, &self.findings, self.stop());
-        Round { origins: Some(Origins { roots: &self.roots, log: &self.log }), census: self.sample.census(), ..round }
+        let origins = Some(Origins { roots: &self.roots, log: &self.log });
+        Round { origins, judges_successors: self.judges_successors, ..round }
     }
 
     pub(crate) fn stop(&self) -> Stop<'a> {

@@ -2,17 +2,16 @@
 //!
 //! This is compiled for each model, so everything that does not need the model's type is elsewhere.
 
-use super::archive::{Archive, TypedArchive};
 use super::frontier::{Child, Piece, States};
 use super::held::{Known, Successor};
 use super::round::{Round, Work, print, print_and_visit};
 use super::stack::Stack;
 use super::visited::Origin;
 use crate::collections::compact;
-use crate::identity::Print;
 use crate::liveness::{ClassSet, Classes};
 use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
 use crate::paths::Question;
+use crate::runtime::panics::tolerate;
 use proofmark_vocabulary::Describe;
 use std::mem::needs_drop;
 
@@ -40,7 +39,7 @@ pub(crate) trait AnyStepper: Sync {
 
     /// Judges and expands up to `most` states from the top of a stack, and counts them in the report. Returns earlier
     /// if the last state of the path has evidence, or if the visited set may have no room for the next successors.
-    fn descend(&self, stack: &mut Stack, archive: Option<&mut Archive>, most: u64, round: &Round<'_>, work: &mut Work);
+    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work);
 
     /// Returns [`Claims::witnessed`].
     fn witnessed(&self) -> Vec<Vec<(&'static str, u64)>>;
@@ -58,6 +57,8 @@ pub(crate) struct Stepper<'a, D: Describe> {
 struct Expansion<'a, D: Describe> {
     /// The claims of steps that have no finding yet.
     of_steps: Vec<(usize, StepClaim<'a, D>)>,
+    /// The invariants that have no finding yet, if the round judges successors.
+    of_successors: Vec<StateClaim<'a, D>>,
     of_deadlock: Option<usize>,
     /// Whether an action is needed after it was taken.
     needs_actions: bool,
@@ -67,8 +68,6 @@ struct Expansion<'a, D: Describe> {
     actions: Vec<D::Action>,
     /// The successors that are kept, followed by those that are held.
     kept: &'a mut Vec<D::State>,
-    /// The archive of a depth-first search, if it has one, and the fingerprints of `kept`.
-    archive: Option<(TypedArchive<'a, D::State>, &'a mut Vec<Print>)>,
 }
 
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
@@ -145,17 +144,10 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         }
     }
 
-    fn descend(&self, stack: &mut Stack, archive: Option<&mut Archive>, most: u64, round: &Round<'_>, work: &mut Work) {
+    fn descend(&self, stack: &mut Stack, most: u64, round: &Round<'_>, work: &mut Work) {
         let of_states = &self.claims.of_states(round.findings)[..];
         let path = stack.path.typed_mut::<D::State>();
         let mut expansion = self.expansion(stack.waiting.typed_mut(), round);
-        if let Some(archive) = archive {
-            // Inherited states, and one that waits again, have no fingerprint yet.
-            for state in &expansion.kept[stack.prints.len()..] {
-                stack.prints.push(print(self.model, round, state));
-            }
-            expansion.archive = Some((archive.typed(), &mut stack.prints));
-        }
 
         let mut taken = 0;
         while taken < most {
@@ -165,7 +157,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             }
             let Some(state) = expansion.kept.pop() else { return };
             let ancestors = stack.marks.enter(expansion.kept.len());
-            expansion.backtrack(path, &mut stack.path_prints, ancestors);
+            path.truncate(ancestors);
             path.push(state);
             let state = &path.as_slice()[ancestors];
             self.judge_state(state, of_states, work);
@@ -211,14 +203,16 @@ impl<D: Describe> Stepper<'_, D> {
         let of_steps = self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none());
         let of_steps = compact::to_vec(of_steps);
         let has_classes = self.classes.is_some_and(Classes::depend_on_actions);
+        let mut of_successors = self.claims.of_states(round.findings);
+        of_successors.retain(|of_state| round.judges_successors && !of_state.deciding);
         Expansion {
             needs_actions: has_classes || !of_steps.is_empty() || !self.model.action_kinds().is_empty(),
             of_steps,
+            of_successors,
             of_deadlock: self.claims.of_deadlock(round.findings),
             classes: self.classes,
             actions: Vec::new(),
             kept,
-            archive: None,
         }
     }
 
@@ -230,6 +224,19 @@ impl<D: Describe> Stepper<'_, D> {
                 work.report.of_states.offer(claim, || Evidence::State(work.number, None));
             }
         }
+    }
+
+    /// Records the step by the action with this index if it leads to a state that violates an invariant. A panic is
+    /// left to the state's own turn, which reports the steps to it.
+    #[inline(never)]
+    fn judge_successor(&self, next: &D::State, claims: &[StateClaim<'_, D>], index: usize, work: &mut Work) {
+        tolerate(|| {
+            for &StateClaim { claim, predicate, .. } in claims {
+                if !predicate(self.model, next) {
+                    work.report.of_successors.offer(claim, || Evidence::Step(work.number, index, None));
+                }
+            }
+        });
     }
 
     /// Returns the predicates of the liveness properties that hold in a state.
@@ -349,7 +356,7 @@ impl<D: Describe> Stepper<'_, D> {
         round: &Round<'_>,
         work: &mut Work,
     ) -> bool {
-        let Expansion { of_steps, of_deadlock, needs_actions, classes, actions, kept, archive } = expansion;
+        let Expansion { of_steps, of_successors, of_deadlock, needs_actions, classes, actions, kept } = expansion;
         let mut is_final = true;
         let mut leaving = 0;
         let mut escapes = 0;
@@ -399,18 +406,8 @@ impl<D: Describe> Stepper<'_, D> {
                     self.judge_step(of_steps, (state, action, next), index, work);
                 }
             }
-
-            if let Some((archive, prints)) = archive {
-                // A search with an archive has neither symmetry nor another key.
-                let print = round.fingerprinter.print(next);
-                let Some(next) = reached else { continue };
-                if work.insert(round, print, label) {
-                    kept.push(next);
-                    prints.push(print);
-                } else {
-                    archive.add(print, next);
-                }
-                continue;
+            if !of_successors.is_empty() {
+                self.judge_successor(next, of_successors, index, work);
             }
 
             let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
@@ -487,20 +484,6 @@ impl<D: Describe> Stepper<'_, D> {
         for action in &excused {
             work.recording.push_excuse(&self.model.fairness(action), after.is_some());
         }
-    }
-}
-
-impl<D: Describe> Expansion<'_, D> {
-    /// Shortens the path to the ancestors of the state that was just taken from `kept`.
-    #[inline]
-    fn backtrack(&mut self, path: &mut Vec<D::State>, path_prints: &mut Vec<Print>, ancestors: usize) {
-        let Some((archive, prints)) = &mut self.archive else { return path.truncate(ancestors) };
-        while path.len() > ancestors
-            && let (Some(state), Some(print)) = (path.pop(), path_prints.pop())
-        {
-            archive.add(print, state);
-        }
-        path_prints.push(prints.pop().expect("each waiting state has a fingerprint"));
     }
 }
 

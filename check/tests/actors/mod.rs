@@ -4,10 +4,10 @@ mod random;
 
 use crate::automatic::of_test;
 use crate::large::processes::Processes;
-use crate::without_method;
+use crate::{by_fingerprints, without_method};
 use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::large::{Disk, Plan};
-use proofmark_check::{Compared, Cut, Finding, Fingerprint, Options, Outcome, Traversal, check, panics};
+use proofmark_check::{Compared, Cut, Finding, Fingerprint, Identity, Options, Outcome, Traversal, check, panics};
 use random::System;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
@@ -22,7 +22,7 @@ fn result(outcome: &Outcome) -> String {
 }
 
 fn exact(options: &Options) -> Options {
-    Options { exact: true, ..options.clone() }
+    Options { identity: Identity::Equality, ..options.clone() }
 }
 
 fn systems(count: u64) -> impl Iterator<Item = (System, Options)> {
@@ -31,7 +31,7 @@ fn systems(count: u64) -> impl Iterator<Item = (System, Options)> {
         let fingerprint = if seed % 5 == 0 { Fingerprint::Bits128 } else { Fingerprint::Bits64 };
         let options =
             Options { threads: 1 + seed as usize % 4, fingerprint, max_states: Some(1_500), ..Options::default() };
-        (System { seed, actors: 1 + seed as usize % 3 }, options)
+        (System { seed, actors: 1 + seed as usize % 3 }, by_fingerprints(options))
     })
 }
 
@@ -41,10 +41,11 @@ fn random_systems_have_the_results_of_an_exact_search() {
     for (system, options) in systems(120) {
         let model = Arc::new(system.model());
         let expected = check(&model, |_| true, &exact(&options), &()).unwrap();
-        let options = if system.seed % 7 == 0 { exact(&options) } else { options };
+        let is_exact = system.seed % 3 == 0;
+        let options = if is_exact { exact(&options) } else { options };
         let found = actors::check(&model, |_| true, &options, &()).unwrap();
         assert_eq!(result(&found), result(&expected), "{system:?}");
-        assert_eq!(found.comparison.compared, if options.exact { Compared::All } else { Compared::Parts });
+        assert_eq!(found.comparison.compared, if is_exact { Compared::All } else { Compared::Parts });
         finished += usize::from(found.cut.is_none() && found.distinct > 20);
         violated += usize::from(matches!(found.properties[0].finding, Finding::Violated(_)));
     }
@@ -186,6 +187,30 @@ fn messages_that_ord_calls_equal_have_one_order() {
         .property(Expectation::Always, "short", |_, state| state.actor_states[1].len() < 3);
     let found = compare(model.into(), &Options { max_depth: Some(5), ..Options::default() });
     assert!(matches!(found.properties[0].finding, Finding::Violated(_)));
+}
+
+#[test]
+fn a_property_may_read_a_part_that_equality_omits() {
+    #[derive(Clone, Debug)]
+    struct Sent(u8);
+    impl PartialEq for Sent {
+        fn eq(&self, _: &Self) -> bool {
+            true
+        }
+    }
+    impl std::hash::Hash for Sent {
+        fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+    }
+
+    for (most, is_violated) in [(1, true), (2, false)] {
+        let model = ActorModel::new(most, Sent(0))
+            .actors([Greeter(vec![0_u8]), Greeter(vec![0])])
+            .init_network(Network::new_unordered_nonduplicating([]))
+            .record_msg_in(|_, Sent(count), _| Some(Sent(count + 1)))
+            .property(Expectation::Always, "few", |model, state| state.history.0 <= model.cfg);
+        let found = actors::check(&Arc::new(model.into()), |_| true, &Options::default(), &()).unwrap();
+        assert_eq!(found.properties[0].counterexample().is_some(), is_violated);
+    }
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn a_few_collisions_in_one_level_are_noticed() {
 fn a_single_collision_is_noticed_by_each_search() {
     let model = Arc::new(Plain(LateHash { may_set_flag: |counters| counters == [14, 15, 3, 2] }));
     let expected = (65_536 + 13 * 14, Some(35));
-    assert_eq!(counts(&searched(&model, threads(1), false)), expected);
+    assert_eq!(counts(&searched(&model, threads(1), true)), expected);
     assert_eq!(counts(&crate::depth_first::search(&model, threads(2))), expected);
     assert_eq!(counts(&spilled(&model, 1).outcome), expected);
 }

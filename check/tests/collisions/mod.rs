@@ -12,18 +12,24 @@ use models::{Graph, Text};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::state_space::{Space, Walk};
-use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Options, Outcome, check};
+use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Identity, Options, Outcome, check};
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
 use std::collections::HashSet;
 use std::sync::Arc;
 
-fn searched<D: Describe>(model: &Arc<D>, options: Options, exact: bool) -> Outcome {
-    check(model, |_| true, &Options { exact, ..options }, &()).unwrap()
+/// Searches with all states, or else by fingerprints.
+fn searched<D: Describe>(model: &Arc<D>, options: Options, is_exact: bool) -> Outcome {
+    let identity = if is_exact { Identity::Exact } else { Identity::Fingerprints };
+    check(model, |_| true, &Options { identity, ..options }, &()).unwrap()
 }
 
 fn by_default<D: Describe>(model: D) -> Outcome {
+    check(&Arc::new(model), |_| true, &Options::default(), &()).unwrap()
+}
+
+fn by_sample<D: Describe>(model: D) -> Outcome {
     searched(&Arc::new(model), Options::default(), false)
 }
 
@@ -133,7 +139,7 @@ fn collisions_that_begin_deep_in_a_large_search_are_noticed_alike_on_any_number_
         assert_eq!(counts(outcome), (SIDE * SIDE, Some(700)));
         assert_eq!(outcome.comparison, found[0].comparison);
     }
-    let outcome = by_default(Graph::square(SIDE));
+    let outcome = by_sample(Graph::square(SIDE));
     assert_eq!((outcome.comparison.compared, outcome.comparison.collision), (Compared::Sample, None));
     assert!(outcome.collision_probability > 0.0);
 }
@@ -143,7 +149,7 @@ fn collisions_that_begin_deep_in_a_large_search_are_noticed_alike_on_any_number_
 fn a_collision_outside_the_sample_gives_no_false_lasso() {
     const SIDE: u64 = 600;
     let hashed = |at| if at == 500 * SIDE + 500 { 250 * SIDE + 251 } else { at };
-    let outcome = by_default(Graph { goal: Some(SIDE * SIDE - 1), ..Graph::square(SIDE).hashing(hashed) });
+    let outcome = by_sample(Graph { goal: Some(SIDE * SIDE - 1), ..Graph::square(SIDE).hashing(hashed) });
     assert_eq!(counts(&outcome), (SIDE * SIDE, None));
     assert!(matches!(outcome.properties[1].finding, Finding::Holds) && outcome.comparison.collision.is_some());
 }
@@ -169,7 +175,7 @@ fn a_wide_level_with_few_collisions_has_a_sample() {
 
 #[test]
 fn a_narrow_level_after_a_wide_one_has_a_sample() {
-    let outcome = by_default(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
+    let outcome = by_sample(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
     assert_eq!(counts(&outcome), ((1 << 18) + 1, Some(18)));
 }
 
@@ -190,16 +196,16 @@ fn a_round_that_the_hash_omits_is_noticed() {
 /// The last state has the hash of the second one, which is no initial state.
 #[test]
 fn a_narrow_level_keeps_its_sample_while_wide_ones_are_thinned() {
-    let outcome = by_default(Graph::square(600).hashing(|at| if at == 600 * 600 - 1 { 1 } else { at }));
+    let outcome = by_sample(Graph::square(600).hashing(|at| if at == 600 * 600 - 1 { 1 } else { at }));
     assert_eq!(counts(&outcome), (600 * 600, None));
 }
 
 #[test]
-fn the_exact_mode_finds_one_collision_among_a_million_states_or_more() {
+fn the_default_search_finds_one_collision_among_a_million_states_or_more() {
     let side = if is_deep() { 3163 } else { 1000 };
     let (bad, twin) = (500 * side + 600, 200 * side + 300);
     let graph = Graph { bad, ..Graph::square(side).hashing(move |at| if at == bad { twin } else { at }) };
-    let outcome = searched(&Arc::new(graph), Options::default(), true);
+    let outcome = by_default(graph);
     assert_eq!(counts(&outcome), (side * side, Some(1100)));
     assert_eq!(
         outcome.comparison.collision.unwrap().states.into_iter().collect::<HashSet<_>>(),

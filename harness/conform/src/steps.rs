@@ -208,7 +208,16 @@ pub trait Protocol: Clone + Send + Sync + 'static {
 /// Returns a bound with these integer constants. It checks all properties, and belongs to the profile `ci`.
 pub fn bound(name: &'static str, about: &'static str, constants: &[(&'static str, i64)]) -> Bound {
     let constants = constants.iter().map(|&(name, value)| (name, value.into())).collect();
-    Bound { name, about, profile: Profile::Ci, constants, properties: PropertySet::All, expected: &[], counts: None }
+    Bound {
+        name,
+        about,
+        profile: Profile::Ci,
+        constants,
+        properties: PropertySet::All,
+        expected: &[],
+        counts: None,
+        keeps_fingerprints: false,
+    }
 }
 
 /// A state of a protocol's model.

@@ -2,13 +2,13 @@
 
 use crate::internal::gaps::Accepted;
 use crate::internal::store::is_valid_name;
-use proofmark_check::Options;
+use proofmark_check::{Identity, Options};
 use std::time::Duration;
 
 /// Limits and options for [`check!`](crate::check) and [`checker!`](crate::checker).
 ///
-/// By default, the search uses all processors, stops at the first violation, and is limited only by memory. A search
-/// that reaches a limit is *incomplete*, and fails the test.
+/// By default, the search uses all processors, compares all states with `==`, stops at the first violation, and is
+/// limited only by memory. A search that reaches a limit is *incomplete*, and fails the test.
 ///
 /// # Bounds
 /// To check a part of a larger state space, give the model a [boundary](stateright::Model::within_boundary), or give
@@ -246,10 +246,17 @@ impl Config {
         self
     }
 
-    /// Keeps all states in memory and compares them with `==`. By default, a large search keeps fingerprints and
-    /// compares only a sample.
+    /// Compares all states with `==`, even if the model declares that its `Hash` omits variables. Without such a
+    /// declaration, that is the default. This and [`Self::fingerprints`] replace each other.
     pub fn exact(mut self) -> Self {
-        self.options.exact = true;
+        self.options.identity = Identity::Exact;
+        self
+    }
+
+    /// Keeps only a 64-bit fingerprint of each state, and compares a sample of the states with `==`. That is faster and
+    /// needs far less memory. But a bug can then hide in a variable that `Hash` omits, or behind a chance collision.
+    pub fn fingerprints(mut self) -> Self {
+        self.options.identity = Identity::Fingerprints;
         self
     }
 
@@ -349,7 +356,8 @@ impl Config {
             ("max_memory", options.memory.is_some()),
             ("breadth_first", self.is_breadth_first),
             ("depth_first", options.depth_first),
-            ("exact", options.exact),
+            ("exact", options.identity == Identity::Exact),
+            ("fingerprints", options.identity == Identity::Fingerprints),
             ("symmetry", options.symmetry),
         ];
         if let Some((name, _)) = of_search.iter().find(|(_, is_stated)| *is_stated) {

@@ -79,7 +79,7 @@ pub use summary::Summary;
 /// | is any other [`Model`](stateright::Model) | judges its [`properties`](stateright::Model::properties) |
 ///
 /// In a generic function, only the bounds of the type are known. Write `M: Describe` there for a model that implements
-/// that trait. With just [`M: Checkable`](proofmark_vocabulary::Checkable), the properties that `Describe` adds are not checked.
+/// that trait. With just [`M: Checkable`](proofmark_vocabulary::Checkable), such a model is refused.
 ///
 /// Searches of one process take turns, since each uses all processors. To look at an example or a counterexample, use
 /// [`checker!`].

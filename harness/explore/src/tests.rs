@@ -83,6 +83,7 @@ impl Catalogued for Clock {
             properties: PropertySet::All,
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         }]
     }
 

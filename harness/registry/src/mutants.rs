@@ -151,6 +151,7 @@ pub fn judge(
 /// Symmetry reduction finds a violation sooner, and its trace is one of the model. But a planted bug may break the
 /// symmetry. The trace then need not be a shortest one, and any other result needs a search with the given options.
 fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) -> Result<Outcome, String> {
+    let options = &Options { identity: case.options(options).identity, ..options.clone() };
     let selected = |name: &str| evidence.contains(&name);
     let mut claims = case.claims().into_iter().filter(|claim| selected(claim.name));
     let is_safety = claims.all(|claim| !claim.needs_graph && claim.kind != "can");

@@ -14,7 +14,7 @@ use proofmark_engine::internal::store::is_valid_name;
 use proofmark_row::ModelEntry;
 use proofmark_row::internal::Story;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value,
+    Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value, refuse_described,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -166,6 +166,7 @@ impl Registry {
         constants: Vec<(Constant, Value)>,
         model: impl Fn(&Constants) -> M + Send + Sync + 'static,
     ) -> Self {
+        refuse_described::<M>(name, "a plain model would lose what it states there. Add it with `described` instead.");
         self.described_with(name, about, constants, move |constants| Plain(model(constants)))
     }
 
@@ -233,6 +234,7 @@ impl Registry {
             properties: PropertySet::All,
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         };
         entry.constants = constants.into_iter().map(|(constant, _)| constant).collect();
         entry.bounds = vec![ci];

@@ -3,7 +3,7 @@
 use crate::{Claim, Subject};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Options, Outcome, Watch, twin, two_of_one_name};
+use proofmark_check::{Identity, Options, Outcome, Watch, twin, two_of_one_name};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Bound, Constants};
 
@@ -86,9 +86,15 @@ impl Case {
         Ok(self.judge(options, outcome))
     }
 
-    /// Returns the options for this bound: a failure that it expects is no reason to stop.
+    /// Returns the options for this bound: a failure that it expects is no reason to stop, and it may ask for
+    /// fingerprints.
     pub fn options(&self, options: &Options) -> Options {
-        Options { tolerated: self.bound.expected.iter().map(|&name| name.to_owned()).collect(), ..options.clone() }
+        let identity = match options.identity {
+            Identity::Equality if self.bound.keeps_fingerprints => Identity::Fingerprints,
+            identity => identity,
+        };
+        let tolerated = self.bound.expected.iter().map(|&name| name.to_owned()).collect();
+        Options { identity, tolerated, ..options.clone() }
     }
 
     /// Judges the outcome of a search with these options at this bound.

@@ -11,7 +11,7 @@ use super::trace::MOST_STATES;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use proofmark_check::memory;
 use proofmark_check::simulate::Walks;
-use proofmark_check::{Engine, Fingerprint, Options};
+use proofmark_check::{Engine, Fingerprint, Identity, Options};
 use proofmark_conform::gaps::{Accepted, Spelling};
 use proofmark_conform::links::Link;
 use proofmark_input::names::InputError;
@@ -125,9 +125,8 @@ pub(super) struct Verify {
     /// Time limit for the whole run, such as 20m; what was not checked by then is reported as incomplete
     #[arg(long, value_name = "DUR", value_parser = duration)]
     pub(super) timeout: Option<Duration>,
-    /// Compare full states instead of fingerprints, as `check --exact` does
-    #[arg(long)]
-    pub(super) exact: bool,
+    #[command(flatten)]
+    pub(super) comparison: Comparison,
     #[command(flatten)]
     pub(super) gaps: Gaps,
 }
@@ -172,11 +171,12 @@ pub(super) struct Conform {
     /// Plant a bug in the code; refinement then uses the mutant's bound
     #[arg(long, value_name = "NAME")]
     pub mutant: Option<String>,
-    /// Compare full states in refinement and in the models of drivers, as `check --exact` does
-    #[arg(long, conflicts_with = "trace")]
-    pub(super) exact: bool,
+    #[command(flatten)]
+    pub(super) comparison: Comparison,
     /// Validate recorded traces instead; the first line of each names its system
-    #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["link", "seeds", "seed", "set", "mutant", "all"])]
+    #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = [
+        "link", "seeds", "seed", "set", "mutant", "all", "exact", "fingerprint",
+    ])]
     pub(super) trace: Vec<PathBuf>,
 }
 
@@ -262,6 +262,9 @@ pub(super) struct Variant {
 
 /// Arguments of `check`.
 #[derive(Debug, Args)]
+#[command(mut_arg("exact", |exact| {
+    exact.conflicts_with_all(["simulate", "spill", "checkpoint", "resume", "processes", "hosts"])
+}))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(super) struct Check {
     /// Models to check
@@ -301,13 +304,8 @@ pub(super) struct Check {
     /// Use symmetry reduction: count symmetric states as one
     #[arg(long)]
     pub(super) symmetry: bool,
-    /// Keep all states in memory and compare them with == (default: large searches compare fingerprints, and only a
-    /// sample with ==)
-    #[arg(long, conflicts_with_all = ["simulate", "spill", "checkpoint", "resume", "processes", "hosts"])]
-    pub(super) exact: bool,
-    /// Bits of a state's fingerprint
-    #[arg(long, value_enum, default_value_t)]
-    fingerprint: FingerprintArg,
+    #[command(flatten)]
+    pub(super) comparison: Comparison,
     /// Memory limit of the process, such as 512M or 4GiB (default: 80 % of what is available)
     #[arg(long, value_name = "SIZE", value_parser = size)]
     memory: Option<u64>,
@@ -336,10 +334,20 @@ enum EngineArg {
     Stateright,
 }
 
+/// The way in which the searches of a command tell states apart.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(super) struct Comparison {
+    /// Compare all states with ==, even if the bound keeps only fingerprints or the model's Hash omits variables
+    #[arg(long)]
+    exact: bool,
+    /// Keep only a fingerprint of each state, with so many bits: faster and smaller, but a collision can hide a state
+    #[arg(long, value_enum, value_name = "BITS")]
+    fingerprint: Option<FingerprintArg>,
+}
+
 /// The width of a fingerprint.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum FingerprintArg {
-    #[default]
     #[value(name = "64")]
     Bits64,
     #[value(name = "128")]
@@ -383,6 +391,29 @@ pub(super) enum Format {
     Json,
 }
 
+impl Comparison {
+    /// Returns the options with this choice.
+    pub(super) fn apply_to(self, options: Options) -> Options {
+        let identity = match self.fingerprint {
+            _ if self.exact => Identity::Exact,
+            Some(_) => Identity::Fingerprints,
+            None => Identity::Equality,
+        };
+        let is_wide = self.fingerprint == Some(FingerprintArg::Bits128);
+        Options { identity, fingerprint: if is_wide { Fingerprint::Bits128 } else { Fingerprint::Bits64 }, ..options }
+    }
+
+    /// Returns the option that repeats this choice.
+    pub(super) fn flag(self) -> Option<&'static str> {
+        match self.fingerprint {
+            _ if self.exact => Some("--exact"),
+            Some(FingerprintArg::Bits64) => Some("--fingerprint 64"),
+            Some(FingerprintArg::Bits128) => Some("--fingerprint 128"),
+            None => None,
+        }
+    }
+}
+
 impl Conform {
     /// Returns the number of simulated runs.
     pub(super) fn seed_count(&self) -> u64 {
@@ -400,19 +431,14 @@ impl Check {
                 EngineArg::Stateright => Engine::Stateright,
             },
             symmetry: self.symmetry,
-            fingerprint: match self.fingerprint {
-                FingerprintArg::Bits64 => Fingerprint::Bits64,
-                FingerprintArg::Bits128 => Fingerprint::Bits128,
-            },
             threads: self.threads.map_or((Options::default().threads / processes).max(1), usize::from),
             memory: self.memory.or_else(|| Some(memory::safe_share()? / processes as u64)),
             max_depth: self.max_depth,
             max_states: self.max_states,
             timeout: self.timeout,
             fail_fast: self.fail_fast,
-            exact: self.exact,
             depth_first: self.depth_first,
-            ..Options::default()
+            ..self.comparison.apply_to(Options::default())
         }
     }
 
@@ -429,10 +455,7 @@ impl Check {
     pub(super) fn limits(&self) -> Vec<String> {
         let mut limits: Vec<_> = self.property.iter().map(|name| with_value("--property", name)).collect();
         limits.extend(self.skip_property.iter().map(|name| with_value("--skip-property", name)));
-        if self.fingerprint == FingerprintArg::Bits128 {
-            limits.push("--fingerprint 128".to_owned());
-        }
-        limits.extend(self.exact.then(|| "--exact".to_owned()));
+        limits.extend(self.comparison.flag().map(str::to_owned));
         limits.extend(self.depth_first.then(|| "--depth-first".to_owned()));
         limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
         limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));

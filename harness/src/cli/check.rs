@@ -43,7 +43,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         return size::run(session, &cases.iter().map(|(_, case)| case).collect::<Vec<_>>(), args.options());
     }
     session.limits = args.limits();
-    session.exact = args.exact;
+    session.comparison = args.comparison;
     session.accepted = Some(args.gaps.accepted());
 
     let options = args.options();
@@ -107,7 +107,9 @@ fn in_memory(case: &Case, options: &Options, watch: &dyn Watch) -> Result<(Judge
     extra.remarks.extend(remark);
     if options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
         let advice = match skip_liveness(case) {
-            _ if options.exact => "without --exact, the search keeps only fingerprints".to_owned(),
+            _ if judgement.comparison.favours_fingerprints => {
+                "--fingerprint 64 keeps only their fingerprints, which need far less".to_owned()
+            }
             _ if favours_depth_first && of_behaviours(case).is_empty() => {
                 "--depth-first needs less, and --spill DIR continues on disk".to_owned()
             }

@@ -28,7 +28,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     if let Some(time) = args.timeout {
         interrupt::limit(time);
     }
-    session.exact = args.exact;
+    session.comparison = args.comparison;
     let registry = session.registry;
     let mut systems: Vec<&SystemEntry> = Vec::new();
     let others = services::names(registry).chain(driver::all(registry).iter().map(|entry| entry.name));

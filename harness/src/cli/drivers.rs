@@ -3,14 +3,14 @@
 pub(super) mod replay;
 mod result;
 
-use super::args::Conform;
+use super::args::{Comparison, Conform};
 use super::conform::{Shown, code_of};
 use super::human::Extra;
 use super::session::{Session, warn_about_comparison};
 use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{Progress, Watch};
+use proofmark_check::{Identity, Options, Progress, Watch};
 use proofmark_conform::links;
 use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
 use proofmark_export::RunView;
@@ -61,7 +61,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Builds a driver with the options of the command line.
-    fn link(&self, entry: &DriverEntry, is_exact: bool) -> Link {
+    fn link(&self, entry: &DriverEntry, comparison: Comparison) -> Link {
         let mut link = entry.link();
         link.options.seed = self.seed.unwrap_or(link.options.seed);
         if let Some(limit) = self.max_threads {
@@ -69,9 +69,11 @@ impl<'a> Plan<'a> {
             link.options.threads = link.options.threads.min(limit);
             link.config = link.config.threads(limit);
         }
-        if is_exact {
-            link.config = link.config.exact();
-        }
+        link.config = match comparison.apply_to(Options::default()).identity {
+            Identity::Equality => link.config,
+            Identity::Exact => link.config.exact(),
+            Identity::Fingerprints => link.config.fingerprints(),
+        };
         link
     }
 }
@@ -90,7 +92,7 @@ fn run(session: &mut Session<'_>, plan: &Plan<'_>, entry: &DriverEntry, shown: S
     let name = entry.name;
     let internal = |panic| Failure::Internal(format!("while running {name}: {panic}"));
     let start = Instant::now();
-    let link = panics::catch(|| plan.link(entry, session.exact)).map_err(internal)?;
+    let link = panics::catch(|| plan.link(entry, session.comparison)).map_err(internal)?;
     let outcome = panics::catch(|| link.run(&StepWatcher(session.watcher(name.to_owned())))).map_err(internal)?;
     let outcome = outcome.map_err(|error| Failure::Usage(format!("{name}: {error}")))?;
 

@@ -13,7 +13,7 @@ use super::{CommandResult, Failure, exit};
 use processes::connect as connect_processes;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Cut, Options, Watch};
+use proofmark_check::{Compared, Cut, Options, Watch};
 use proofmark_registry::Case;
 use proofmark_report::format::{bytes, plural};
 use std::any::Any;
@@ -102,6 +102,9 @@ impl Large {
         let (used, mut remarks) = (searched.resources, Vec::new());
         let states = |number: u64| plural(number as usize, "state", "states");
         let per_state = |all: u64| all as f64 / searched.outcome.distinct.max(1) as f64;
+        if searched.outcome.comparison.compared != Compared::All {
+            remarks.push("a search on disk or with several processes implies --fingerprint".to_owned());
+        }
         remarks.extend(used.resumed_states.map(|saved| format!("resumed from a checkpoint of {}", states(saved))));
         if matches!(self.plan.disk, Disk::Resume(_)) && used.resumed_states.is_none() {
             let why = match searched.outcome.comparison.collision {

@@ -3,7 +3,7 @@
 mod gaps;
 mod reports;
 
-use super::args::{Format, GlobalArgs};
+use super::args::{Comparison, Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
@@ -55,8 +55,8 @@ pub(super) struct Session<'a> {
     undone: Option<String>,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
-    /// Whether searches keep all states and compare them with `==`.
-    pub(super) exact: bool,
+    /// The way in which searches tell states apart.
+    pub(super) comparison: Comparison,
     /// The gaps that the checks of models may have. `None` if their verdicts are not what the command reports.
     pub(super) accepted: Option<Accepted>,
     /// The states that each search has compared.
@@ -85,7 +85,7 @@ impl<'a> Session<'a> {
             has_sample: false,
             undone: None,
             limits: Vec::new(),
-            exact: false,
+            comparison: Comparison::default(),
             accepted: None,
             compared: Vec::new(),
             other_counts: 0,
@@ -132,7 +132,7 @@ impl<'a> Session<'a> {
         case: &Case,
         options: &Options,
     ) -> Result<(Judgement, Extra), Failure> {
-        let options = Options { exact: self.exact, ..options.clone() };
+        let options = self.comparison.apply_to(options.clone());
         let (judgement, extra) =
             self.run_check(row, case, |watcher| Ok((case.check(&options, watcher)?, Extra::default())))?;
         warn_about_comparison(&judgement);
@@ -236,7 +236,8 @@ impl<'a> Session<'a> {
 
     /// Shows a judgement in one line, and any violation with the command that reproduces it.
     pub(super) fn show_briefly(&mut self, judgement: &Judgement, width: usize, case: &Case) {
-        let again = format!("{} {}{}", self.program, human::again(case), if self.exact { " --exact" } else { "" });
+        let flag = self.comparison.flag().map_or_default(|flag| format!(" {flag}"));
+        let again = format!("{} {}{flag}", self.program, human::again(case));
         human::brief(&mut self.out, &self.program, judgement, width, &again);
     }
 

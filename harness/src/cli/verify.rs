@@ -26,7 +26,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     if let Some(time) = args.timeout {
         interrupt::limit(time);
     }
-    session.exact = args.exact;
+    session.comparison = args.comparison;
     session.accepted = Some(args.gaps.accepted());
     let registry = session.registry;
     let work = Work::plan(session, registry, args)?;

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod deadlocks;
+mod defaults;
 mod discoveries;
 mod driver;
 mod early;

@@ -13,7 +13,7 @@ fn harmless_tree() -> Graph {
 
 #[test]
 fn a_search_that_reaches_its_bound_passes_and_is_not_exhaustive() {
-    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().exact()] {
+    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().fingerprints()] {
         let by_depth = check!(harmless_tree(), config.clone().up_to_depth(4));
         assert_eq!((by_depth.distinct_states, by_depth.is_exhaustive), (15, false));
 
@@ -84,7 +84,7 @@ fn a_moved_limit_of_states_finds_the_dead_end_that_stateright_finds() {
 fn exactly_the_states_within_the_bound_are_expanded() {
     // The deadlock is the first state at depth 13.
     let model = || Graph::new(|state| if state == 4_095 { Vec::new() } else { vec![2 * state + 1, 2 * state + 2] });
-    for config in [Config::new().threads(1), Config::new().threads(3), Config::new().exact()] {
+    for config in [Config::new().threads(1), Config::new().threads(3), Config::new().fingerprints()] {
         let config = config.forbid_deadlock();
         for within in [config.clone().up_to_depth(12), config.clone().up_to_states(4_095)] {
             assert_eq!(check!(model(), within).generated_states, 1 + 2 * 4_095);

@@ -16,7 +16,8 @@ fn dim_lamps() -> Lamps {
 
 #[test]
 fn discoveries_are_shortest_paths_of_the_models_types() {
-    for config in [Config::new(), Config::new().depth_first(), Config::new().exact(), Config::new().keep_going()] {
+    for config in [Config::new(), Config::new().depth_first(), Config::new().fingerprints(), Config::new().keep_going()]
+    {
         let checker = checker!(dim_lamps(), config);
         let counterexample = checker.assert_any_discovery("dim");
         assert_eq!(counterexample.last_state(), &Lit([true, true, true, false]));

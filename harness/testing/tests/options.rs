@@ -24,7 +24,7 @@ fn a_search_that_reaches_a_limit_fails() {
 #[test]
 fn only_symmetry_changes_the_counts() {
     let model = || Adapted::new(Lamps::new()).symmetric();
-    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().exact()] {
+    for config in [Config::new(), Config::new().threads(3), Config::new().depth_first(), Config::new().fingerprints()] {
         assert_eq!(check!(model(), config.clone()).distinct_states, 16);
         assert_eq!(check!(model(), config.symmetry()).distinct_states, 5);
     }

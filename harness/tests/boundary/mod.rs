@@ -136,7 +136,16 @@ impl Catalogued for Temporals {
     fn bounds() -> Vec<Bound> {
         let properties = PropertySet::AllBut(&["leads to", "always can"]);
         let (about, profile) = ("three ticks", Profile::Ci);
-        vec![Bound { name: "ci", about, profile, constants: Vec::new(), properties, expected: &[], counts: None }]
+        vec![Bound {
+            name: "ci",
+            about,
+            profile,
+            constants: Vec::new(),
+            properties,
+            expected: &[],
+            counts: None,
+            keeps_fingerprints: false,
+        }]
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {

@@ -176,6 +176,7 @@ impl System for Mutexes {
             expected: &[],
             // Nobody holds, or one of three does and of the other two none waits, one, or both in either order.
             counts: Some(Counts { generated: 1 + 3 + 15 * 3, distinct: 1 + 3 * 5, depth: 4 }),
+            keeps_fingerprints: false,
         }]
     }
 

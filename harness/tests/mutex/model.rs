@@ -119,6 +119,7 @@ impl Catalogued for MutexModel {
             properties: PropertySet::All,
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         }]
     }
 

@@ -170,6 +170,7 @@ impl System for Tallies {
             properties: PropertySet::All,
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         }]
     }
 

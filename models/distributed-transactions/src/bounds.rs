@@ -40,35 +40,42 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("two transactions over the same keys, no crash"),
     BoundRow::new("one-key")
         .set("participants=1 coordinators=3 crashes=1 read-only=true one-phase=true")
+        .fingerprints()
         .counts(Counts { generated: 576_483, distinct: 152_436, depth: 21 })
         .about("two transactions over one key, a crash and a replicated coordinator"),
     BoundRow::new("shared-locks")
         .set("crashes=1")
         .expect_failures(&[NON_BLOCKING])
+        .fingerprints()
         .counts(Counts { generated: 846_620, distinct: 128_685, depth: 27 })
         .about("two transactions over the same keys, and a crash"),
     BoundRow::new("optimised")
         .set("crashes=1 read-only=true one-phase=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 2_054_212, distinct: 362_877, depth: 27 })
         .about("two transactions and a crash, with read-only votes and one-phase commit"),
     BoundRow::new("production")
         .set("coordinators=3 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 7_925_228, distinct: 1_111_405, depth: 27 })
         .about("two transactions over the same keys, a crash and a replicated coordinator"),
     BoundRow::new("deep")
         .set("coordinators=3 crashes=1 suspicions=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 102_488_504, distinct: 12_991_999, depth: 28 })
         .about("two transactions, a crash, and a takeover from a running leader"),
     BoundRow::new("deep-transactions")
         .set("transactions=3")
+        .fingerprints()
         .counts(Counts { generated: 8_509_634, distinct: 878_581, depth: 35 })
         .about("three transactions over the same keys, liveness included"),
     BoundRow::new("deep-participants")
         .set("participants=3 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 42_643_141, distinct: 4_446_827, depth: 33 })
         .about("two transactions over three keys, and a crash"),
 ];

@@ -245,10 +245,12 @@ const BOUNDS: &[BoundRow] = &[
         .about("a lock and a transaction, and a wrong suspicion"),
     BoundRow::new("crash")
         .set("clients=1 participants=1 requests=1 wrong=1 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 483_401, distinct: 104_725, depth: 31 })
         .about("the same, and any process may crash"),
     BoundRow::new("lock")
         .set("clients=2 requests=2 wrong=1 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 355_833, distinct: 114_267, depth: 33 })
         .about("two clients compete for the lock"),
     BoundRow::new("transaction")
@@ -269,6 +271,7 @@ const BOUNDS: &[BoundRow] = &[
         .about("every suspicion is wrong"),
     BoundRow::new("three-nodes")
         .set("nodes=3 clients=2 requests=2 wrong=1 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 1_126_449, distinct: 323_023, depth: 33 })
         .about("either of two nodes may take over"),
     BoundRow::new("single")
@@ -284,16 +287,19 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("both")
         .set("clients=2 participants=2 requests=1 wrong=1 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 5_328_148, distinct: 912_927, depth: 33 })
         .about("a lock with two clients, and a transaction with two participants"),
     BoundRow::new("deep")
         .set("clients=2 requests=3 wrong=2 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 50_463_927, distinct: 14_470_594, depth: 49 })
         .about("three requests, two wrong suspicions"),
     BoundRow::new("deep-both")
         .set("clients=2 participants=2 requests=2 wrong=1 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 60_445_110, distinct: 9_903_628, depth: 41 })
         .about("a lock with two requests, and a transaction"),
 ];

@@ -96,6 +96,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("two helpers"),
     BoundRow::new("four-crash")
         .set("nodes=4 helpers=2 wrong-timeouts=1 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 1_568_535, distinct: 221_140, depth: 22 })
         .about("two helpers and a crash"),
     BoundRow::new("four-restart")
@@ -105,11 +106,13 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("deep")
         .set("helpers=1 wrong-timeouts=1 false-deaths=1 crashes=1 restarts=1 late=1 removal=true reconnects=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 65_559_743, distinct: 6_990_260, depth: 23 })
         .about("three nodes, with every fault but duplication"),
     BoundRow::new("deep-four")
         .set("nodes=4 helpers=2 wrong-timeouts=1 false-deaths=1 crashes=1 removal=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 6_525_439, distinct: 927_060, depth: 24 })
         .about("a wrong suspicion, a false death, a crash and two helpers"),
 ];

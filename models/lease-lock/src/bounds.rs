@@ -10,6 +10,7 @@ pub(super) const DEFAULTS: &str = "clients=2 servers=1 ttl=2 drift=0 requests=2 
 pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
         .set("sequencer=true reads=true pauses=1 crashes=1 server-crashes=1 duplicates=1 delays=1")
+        .fingerprints()
         .counts(Counts { generated: 1_829_630, distinct: 407_781, depth: 27 })
         .about("one server with sequencers, and all faults except clock jumps"),
     BoundRow::new("calm")
@@ -62,12 +63,14 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("redlock")
         .set("servers=3")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 445_158, distinct: 113_547, depth: 22 })
         .about("three servers with monotonic clocks"),
     BoundRow::new("redlock-jump")
         .set("servers=3 clock=wall jumps=1")
         .skip(LIVENESS)
         .expect_failures(&[EXCLUSION_AT_SERVER, EXCLUSION_AT_RESOURCE, NO_EARLY_EXPIRY])
+        .fingerprints()
         .counts(Counts { generated: 1_574_646, distinct: 342_165, depth: 22 })
         .about("three servers use the wall clock, which jumps on one of them"),
     BoundRow::new("redlock-paused")
@@ -82,37 +85,44 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("redlock-drift")
         .set("servers=3 drift=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 452_206, distinct: 114_999, depth: 22 })
         .about("three servers, and a client's clock is slow"),
     BoundRow::new("redlock-watchdog")
         .set("servers=3 watchdog=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_141_934, distinct: 273_787, depth: 41 })
         .about("three servers, and a holder renews its lease"),
     BoundRow::new("redlock-forgets")
         .set("servers=3 durable=false server-crashes=1")
         .skip(LIVENESS)
         .expect_failures(&[EXCLUSION_AT_SERVER, EXCLUSION_AT_RESOURCE, NO_EARLY_EXPIRY])
+        .fingerprints()
         .counts(Counts { generated: 2_331_626, distinct: 492_313, depth: 23 })
         .about("one of three servers crashes and loses its key"),
     BoundRow::new("redlock-durable")
         .set("servers=3 server-crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 2_729_078, distinct: 567_735, depth: 24 })
         .about("one of three servers crashes and has its keys on disk"),
     BoundRow::new("redlock-late-restart")
         .set("servers=3 durable=false late-restart=true server-crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 2_518_040, distinct: 580_473, depth: 25 })
         .about("one of three servers loses its key, and stays down until that key would have expired"),
     BoundRow::new("deep")
         .set("clients=3 requests=3 sequencer=true pauses=1 crashes=1 duplicates=1 delays=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 55_696_508, distinct: 12_562_180, depth: 32 })
         .about("three clients and one server, with a pause, a client's crash, a duplicate and a delay"),
     BoundRow::new("deep-redlock")
         .set("servers=3 ttl=3 watchdog=true crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 13_955_378, distinct: 2_702_951, depth: 43 })
         .about("three servers, a holder that renews its lease, and a client's crash"),
 ];

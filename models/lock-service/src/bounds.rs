@@ -14,6 +14,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("ci")
         .set("resource=sequencers crashes=1 failovers=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 4_148_736, distinct: 544_547, depth: 28 })
         .about("a resource that checks sequencers, a crash and a failover"),
     BoundRow::new("unprotected")
@@ -26,16 +27,19 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("resource=trusting lock-delay=true")
         .skip(LIVENESS)
         .expect_failures(&[EXCLUSION_AT_RESOURCE])
+        .fingerprints()
         .counts(Counts { generated: 698_641, distinct: 108_248, depth: 30 })
         .about("a lock-delay, and requests to the resource that outlast it"),
     BoundRow::new("lock-delay")
         .set("resource=trusting requests=bounded lock-delay=true failovers=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_646_696, distinct: 240_241, depth: 29 })
         .about("a lock-delay that outlasts all requests to the resource"),
     BoundRow::new("shared")
         .set("clients=3 lease=0 shared=true resource=sequencers")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 3_106_939, distinct: 559_757, depth: 29 })
         .about("three clients that read or write"),
     BoundRow::new("duplicates")
@@ -47,16 +51,19 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("sessions")
         .set("drift=1 opening=true duplicates=true crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 2_417_848, distinct: 303_841, depth: 24 })
         .about("clients open their sessions, and their clocks are slow"),
     BoundRow::new("lease")
         .set("lease=2 crashes=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_900_322, distinct: 288_441, depth: 25 })
         .about("a lease of two ticks"),
     BoundRow::new("failover")
         .set("lease=2 failovers=1 stalled=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 9_156_702, distinct: 1_338_943, depth: 30 })
         .about("a stalled master, master leases, and a lease of two ticks"),
     BoundRow::new("log")
@@ -71,6 +78,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("three clients with unlimited attempts"),
     BoundRow::new("group")
         .set("clients=3 attempts=0 lease=0 shared=true crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 967_234, distinct: 147_352, depth: 29 })
         .about("three clients that read or write, with unlimited attempts"),
     BoundRow::new("watch")
@@ -79,34 +87,41 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("three clients that wait by watches, with unlimited attempts"),
     BoundRow::new("watch-faults")
         .set("attempts=0 queue=watch losses=1 crashes=1 failovers=1")
+        .fingerprints()
         .counts(Counts { generated: 1_281_695, distinct: 136_998, depth: 31 })
         .about("watches and leases, with a loss, a crash and a failover"),
     BoundRow::new("checkpoints")
         .set("attempts=0 lease=2 crashes=1 endless-failovers=true checkpoints=true")
+        .fingerprints()
         .counts(Counts { generated: 3_802_591, distinct: 421_362, depth: 25 })
         .about("unlimited failovers, and each master continues the leases from checkpoints"),
     BoundRow::new("faults")
         .set("attempts=0 lock-delay=true losses=1 crashes=1 failovers=1")
+        .fingerprints()
         .counts(Counts { generated: 1_364_195, distinct: 161_702, depth: 27 })
         .about("leases and a lock-delay, with a loss, a crash and a failover"),
     // Larger searches.
     BoundRow::new("deep-shared")
         .set("shared=true resource=sequencers crashes=1 failovers=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 19_966_514, distinct: 2_602_727, depth: 30 })
         .about("the bound `ci`, with readers and writers"),
     BoundRow::new("deep-lock-delay")
         .set("shared=true resource=trusting requests=bounded lock-delay=true crashes=1 failovers=1")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 13_923_976, distinct: 1_971_937, depth: 31 })
         .about("a lock-delay, with readers and writers"),
     BoundRow::new("deep-sessions")
         .set("drift=1 opening=true duplicates=true crashes=1 failovers=1 stalled=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 50_252_481, distinct: 5_909_379, depth: 31 })
         .about("clients open their sessions, their clocks are slow, and a master is stalled"),
     BoundRow::new("deep-queue")
         .set("clients=3 attempts=0")
+        .fingerprints()
         .counts(Counts { generated: 10_654_605, distinct: 1_071_104, depth: 25 })
         .about("three clients with unlimited attempts, and leases"),
 ];

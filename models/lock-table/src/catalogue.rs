@@ -385,30 +385,36 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("deep")
         .set("modes=all")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 50_619_661, distinct: 3_685_474, depth: 15 })
         .about("all modes over two keys"),
     BoundRow::new("deep-four")
         .set("owners=4 modes=S-U-X")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 105_463_121, distinct: 6_627_742, depth: 15 })
         .about("four owners"),
     BoundRow::new("deep-keys")
         .set("keys=3")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 4_483_423, distinct: 292_805, depth: 13 })
         .about("cycles over three keys"),
     BoundRow::new("deep-wounds")
         .set("owners=4 policy=wound-wait")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 8_314_645, distinct: 539_253, depth: 16 })
         .about("four owners, and wounds"),
     BoundRow::new("deep-update")
         .set("modes=S-U-X")
+        .fingerprints()
         .counts(Counts { generated: 1_622_454, distinct: 130_633, depth: 12 })
         .about("all properties, with the update mode"),
     BoundRow::new("deep-generations")
         .set("keys=1 modes=all generations=5")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 8_616_814, distinct: 1_090_833, depth: 21 })
         .about("sequencers in all modes"),
     BoundRow::new("eventual")

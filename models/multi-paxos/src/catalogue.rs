@@ -88,6 +88,7 @@ const BOUNDS: &[BoundRow] = &[
         .about("a crash"),
     BoundRow::new("disk")
         .set("crashes=1 async-disk=true")
+        .fingerprints()
         .counts(Counts { generated: 1_287_865, distinct: 155_861, depth: 31 })
         .about("a crash that loses unsynced writes"),
     BoundRow::new("disk-pair")
@@ -100,10 +101,12 @@ const BOUNDS: &[BoundRow] = &[
         .about("snapshots"),
     BoundRow::new("trim-log")
         .set("slots=2 commands=3 trimming=true")
+        .fingerprints()
         .counts(Counts { generated: 1_800_395, distinct: 191_796, depth: 28 })
         .about("votes after a snapshot"),
     BoundRow::new("trim-spare")
         .set("spare=2 slots=2 commands=3 trimming=true")
+        .fingerprints()
         .counts(Counts { generated: 1_892_409, distinct: 197_429, depth: 28 })
         .about("snapshots, with a leader that is not a voter"),
     BoundRow::new("reads")
@@ -112,6 +115,7 @@ const BOUNDS: &[BoundRow] = &[
         .about("reads"),
     BoundRow::new("stop")
         .set("slots=2 commands=1 changes=1")
+        .fingerprints()
         .counts(Counts { generated: 1_672_237, distinct: 189_128, depth: 28 })
         .about("three voters change"),
     BoundRow::new("stop-pair")
@@ -120,6 +124,7 @@ const BOUNDS: &[BoundRow] = &[
         .about("a ballot of the old voters follows one of the new"),
     BoundRow::new("stop-log")
         .set("servers=2 accept-quorum=2 ballots=4 slots=2 changes=1")
+        .fingerprints()
         .counts(Counts { generated: 3_113_245, distinct: 538_559, depth: 33 })
         .about("votes after a stop sign"),
     BoundRow::new("stop-twice")
@@ -132,10 +137,12 @@ const BOUNDS: &[BoundRow] = &[
         .about("a stop sign with snapshots, a read and a crash"),
     BoundRow::new("deep-stop")
         .set("ballots=3 slots=2 commands=1 changes=1")
+        .fingerprints()
         .counts(Counts { generated: 46_315_805, distinct: 5_019_957, depth: 39 })
         .about("three voters change in three ballots"),
     BoundRow::new("deep-stop-disk")
         .set("servers=2 spare=1 commands=0 changes=1 reads=1 crashes=1 async-disk=true trimming=true")
+        .fingerprints()
         .counts(Counts { generated: 5_587_826, distinct: 709_433, depth: 35 })
         .about("a stop sign with snapshots, a read and a lost write"),
 ];

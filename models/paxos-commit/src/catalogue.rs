@@ -185,10 +185,12 @@ const BOUNDS: &[BoundRow] = &[
         .about("one instance, and any node may crash"),
     BoundRow::new("textbook")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 15_242_979, distinct: 1_321_761, depth: 28 })
         .about("the published bound"),
     BoundRow::new("bundled")
         .set("bundled=true")
+        .fingerprints()
         .counts(Counts { generated: 2_158_572, distinct: 221_865, depth: 23 })
         .about("one promise covers both instances"),
     BoundRow::new("three-ballots")
@@ -204,6 +206,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("crash")
         .set("bundled=true crashes=1")
         .deep()
+        .fingerprints()
         .counts(Counts { generated: 19_389_408, distinct: 1_774_920, depth: 25 })
         .about("two instances, and any node may crash"),
     BoundRow::new("majority-down")
@@ -215,17 +218,20 @@ const BOUNDS: &[BoundRow] = &[
         .set("managers=1 acceptors=5 crashes=2")
         .skip(LIVENESS)
         .deep()
+        .fingerprints()
         .counts(Counts { generated: 31_906_215, distinct: 2_960_390, depth: 25 })
         .about("two of five acceptors may crash"),
     BoundRow::new("three-managers")
         .set("managers=3 bundled=true")
         .skip(LIVENESS)
         .deep()
+        .fingerprints()
         .counts(Counts { generated: 597_106_342, distinct: 43_610_697, depth: 31 })
         .about("three instances"),
     BoundRow::new("deep")
         .set("bundled=true crashes=2")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 74_358_284, distinct: 6_655_950, depth: 27 })
         .about("two instances and two crashes"),
 ];

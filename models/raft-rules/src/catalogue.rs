@@ -123,14 +123,17 @@ const BOUNDS: &[BoundRow] = &[
         .about("three servers in two terms"),
     BoundRow::new("change")
         .set("terms=1 entries=2 changes=true")
+        .fingerprints()
         .counts(Counts { generated: 2_876_642, distinct: 178_495, depth: 28 })
         .about("the voters change"),
     BoundRow::new("change-at-once")
         .set("entries=2 changes=true at-once=true")
+        .fingerprints()
         .counts(Counts { generated: 2_646_266, distinct: 172_693, depth: 32 })
         .about("the voters change as soon as a configuration is appended"),
     BoundRow::new("figure-8")
         .set("terms=4 candidates=2")
+        .fingerprints()
         .counts(Counts { generated: 17_265_807, distinct: 1_509_497, depth: 38 })
         .about("a majority has an entry of an earlier term, and it is not committed"),
 ];

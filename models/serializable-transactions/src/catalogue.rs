@@ -142,6 +142,7 @@ const BOUNDS: &[BoundRow] = &[
         .about("two transactions, and a deposed leader"),
     BoundRow::new("deep-one-coordinator")
         .set("workload=one-coordinator horizons=true")
+        .fingerprints()
         .counts(Counts { generated: 3_236_064, distinct: 204_546, depth: 30 })
         .about("a horizon moves while two attempts of one coordinator run"),
 ];

@@ -64,10 +64,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("the same, and a crash"),
     BoundRow::new("overlap-back")
         .set("arcs=2 keys=2")
+        .fingerprints()
         .counts(Counts { generated: 2_048_928, distinct: 303_545, depth: 41 })
         .about("two arcs move at once, and then move again"),
     BoundRow::new("anew")
         .set("arcs=2 keys=2 writes=0 crashes=1 clean-up=true")
+        .fingerprints()
         .counts(Counts { generated: 1_051_417, distinct: 178_680, depth: 38 })
         .about("two arcs move, and a handoff may be aborted and repeated, with a crash and clean-up"),
     BoundRow::new("clean-up")
@@ -76,6 +78,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("a donor deletes its data after the handoff, and the arc comes back"),
     BoundRow::new("clean-up-crash")
         .set("writes=2 crashes=1 clean-up=true")
+        .fingerprints()
         .counts(Counts { generated: 1_404_238, distinct: 243_978, depth: 35 })
         .about("the same, with two writes and a crash"),
     BoundRow::new("read")
@@ -89,24 +92,29 @@ pub(super) const BOUNDS: &[BoundRow] = &[
     BoundRow::new("read-back")
         .set("routers=2 reads=2")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_414_680, distinct: 196_882, depth: 31 })
         .about("an arc is read while it is handed off and back"),
     BoundRow::new("read-crash")
         .set("arcs=2 keys=2 views=2 crashes=1 reads=1 clean-up=true")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_374_373, distinct: 209_307, depth: 30 })
         .about("two arcs are read, with a crash and clean-up"),
     BoundRow::new("disk-chain")
         .set("nodes=3 crashes=1 disk=asynchronous clean-up=true")
+        .fingerprints()
         .counts(Counts { generated: 2_055_834, distinct: 259_958, depth: 37 })
         .about("three nodes, with clean-up and a crash that loses unsynced writes"),
     BoundRow::new("deep-chain")
         .set("nodes=3 writes=2 crashes=1 clean-up=true")
+        .fingerprints()
         .counts(Counts { generated: 13_598_167, distinct: 2_175_111, depth: 37 })
         .about("three nodes, two writes, a crash, clean-up"),
     BoundRow::new("deep-overlap")
         .set("nodes=3 arcs=2 keys=2")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 37_268_154, distinct: 5_116_945, depth: 43 })
         .about("two arcs, three nodes, three views"),
 ];

@@ -136,11 +136,13 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("three-ballots")
         .set("ballots=3")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 1_316_584, distinct: 185_369, depth: 25 })
         .about("a chosen value must survive two later ballots"),
     BoundRow::new("deep")
         .set("ballots=4")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 67_903_141, distinct: 8_220_065, depth: 33 })
         .about("four ballots"),
 ];

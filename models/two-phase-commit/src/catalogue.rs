@@ -176,6 +176,7 @@ const BOUNDS: &[BoundRow] = &[
     BoundRow::new("deep")
         .set("participants=9")
         .skip(LIVENESS)
+        .fingerprints()
         .counts(Counts { generated: 123_558_402, distinct: 10_340_352, depth: 29 })
         .about("nine participants, safety alone"),
 ];

@@ -180,9 +180,10 @@ const BOUNDS: &[BoundRow] = &[
         .set("forget=true reappear=true wrong_server=true")
         .counts(Counts { generated: 259_478, distinct: 23_331, depth: 22 })
         .about("both faults of resources, with a history that drops commits"),
-    BoundRow::new("deep").set("transactions=2").about("two transactions of two resources, and a crash"),
+    BoundRow::new("deep").set("transactions=2").fingerprints().about("two transactions of two resources, and a crash"),
     BoundRow::new("all-faults")
         .set("resources=1 transactions=2 forget=true reappear=true wrong_server=true restore=true")
         .deep()
+        .fingerprints()
         .about("two transactions, and every fault"),
 ];

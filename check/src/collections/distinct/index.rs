@@ -1,5 +1,6 @@
 //! Finds values by their hash and `==`, also if most of them have the same hash.
 
+use super::firsts::Firsts;
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
@@ -11,7 +12,7 @@ use std::collections::HashMap;
 #[derive(Default)]
 pub(crate) struct Index {
     /// The first value of each hash.
-    firsts: HashMap<u64, usize, FixedState>,
+    firsts: Firsts,
     /// The further values of each hash that has any.
     crowds: HashMap<u64, Crowd, FixedState>,
     /// Whether two equal values had different digests.
@@ -42,7 +43,7 @@ impl Index {
         is_equal: &dyn Fn(usize) -> bool,
         digests: Option<Digests<'_>>,
     ) -> Option<usize> {
-        let first = *self.firsts.entry(hash).or_insert(next);
+        let first = self.first_or_add(hash, next);
         if first == next || is_equal(first) {
             return (first != next).then_some(first);
         }
@@ -80,9 +81,15 @@ impl Index {
         None
     }
 
+    /// Returns the place of the first value of a hash. If there is none, records the place `next` for it.
+    #[inline]
+    pub(crate) fn first_or_add(&mut self, hash: u64, next: usize) -> usize {
+        self.firsts.get_or_insert(hash, next)
+    }
+
     /// Returns the place of the first value of a hash.
     pub(crate) fn first(&self, hash: u64) -> Option<usize> {
-        self.firsts.get(&hash).copied()
+        self.firsts.get(hash)
     }
 
     /// Returns the places of all values of the least hash that has several.

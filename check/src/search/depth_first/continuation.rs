@@ -3,8 +3,7 @@
 use super::worker::Worker;
 use super::{DepthFirst, Lead};
 use crate::collections::distinct::equal;
-use crate::identity::{Print, SharedSample};
-use crate::model::AnyState;
+use crate::identity::SharedSample;
 use crate::paths::Path;
 use crate::runtime::panics::isolate;
 use crate::search::handover::Handover;
@@ -15,32 +14,20 @@ use crate::search::stepper::AnyStepper;
 
 impl<'a> DepthFirst<'a> {
     /// Returns a search that stands in for the rest of a breadth-first one. It gives up once that may have another
-    /// result, or will probably be needed anyway. It compares all states while there are at most `max_archived`.
-    pub(crate) fn continuing(
-        stepper: &'a dyn AnyStepper,
-        handover: Handover<'a>,
-        max_archived: u64,
-    ) -> Result<Self, String> {
-        let Handover { search, partitions, initial_states, frontier, sampled, is_sample_complete, goals } = handover;
+    /// result, or will probably be needed anyway.
+    pub(crate) fn continuing(stepper: &'a dyn AnyStepper, handover: Handover<'a>) -> Result<Self, String> {
+        let Handover { search, partitions, initial_states, frontier, sampled, goals } = handover;
         let mut new = Self {
             roots: (1..=initial_states).collect(),
             inherited: Some(frontier),
-            max_archived,
             goals,
             splits_from: search.work() + SEQUENTIAL_WORK,
             ..Self::with(stepper, search, partitions)?
         };
-        match sampled {
-            Some(states) if is_sample_complete => new.open_archives(states),
-            Some(states) => new.continue_sample(&states),
-            None => {}
+        if let Some(states) = sampled {
+            new.share_sample(SharedSample::continuing(new.search.any, new.search.options.memory, &states));
         }
         Ok(new)
-    }
-
-    /// Gives the workers a sample that begins with these states.
-    pub(super) fn continue_sample(&mut self, states: &[(Print, AnyState)]) {
-        self.share_sample(SharedSample::continuing(self.search.any, self.search.options.memory, states));
     }
 
     /// Gives the next inherited piece to the first worker, once all stacks are empty. Fails if the states cannot be
@@ -51,7 +38,7 @@ impl<'a> DepthFirst<'a> {
         let states = piece.len();
         inherited.current = piece.first..piece.first + states as u64;
 
-        self.workers[0].replace_stack(Stack::new(self.stepper));
+        self.workers[0].stack = Stack::new(self.stepper);
         let Worker { stack, work, .. } = &mut self.workers[0];
         if self.search.graph.is_some() {
             stack.ids = inherited.current.clone().map(|number| number as u32 + 1).collect();

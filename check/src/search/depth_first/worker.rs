@@ -5,7 +5,6 @@ use crate::identity::Comparisons;
 use crate::model::{AnyModel, AnyState, Unsteady, successors};
 use crate::paths::{Panicked, Question};
 use crate::runtime::panics::isolate;
-use crate::search::archive::Archive;
 use crate::search::piece_report::PieceReport;
 use crate::search::round::{Round, Work, print};
 use crate::search::stack::Stack;
@@ -17,8 +16,6 @@ use std::time::Instant;
 pub(super) struct Worker {
     pub(super) stack: Stack,
     pub(super) work: Work,
-    /// The states that it would drop, while the search compares all states. It then needs no sample.
-    pub(super) archive: Option<Archive>,
     /// Number of states that it has expanded in all rounds.
     expanded: u64,
     /// `expanded` at the last split or steal.
@@ -37,8 +34,6 @@ pub(super) struct Task<'a> {
     pub(super) exchange: &'a Exchange<Stack>,
     /// Number of new states after which a worker ends the round, if the states are limited.
     pub(super) quota: Option<u64>,
-    /// Number of new states after which a worker ends the round, if it has an archive.
-    pub(super) archive_room: u64,
     /// Number of expanded states plus steps after which a worker ends the round.
     pub(super) most_work: u64,
     /// Whether a worker may give a part of its stack to another.
@@ -51,7 +46,6 @@ impl Worker {
         Self {
             stack: Stack::new(stepper),
             work: Work::new(report, RECENT),
-            archive: None,
             expanded: 0,
             expanded_at_split: 0,
             next_test: 0,
@@ -59,20 +53,9 @@ impl Worker {
         }
     }
 
-    /// Replaces a stack that has no waiting states.
-    pub(super) fn replace_stack(&mut self, stack: Stack) {
-        if let Some(archive) = &mut self.archive {
-            self.stack.archive_path(archive);
-        }
-        self.stack = stack;
-    }
-
-    /// Returns the findings of its archive or its sample.
+    /// Returns the findings of its sample, if it has one.
     pub(super) fn comparisons(&mut self) -> Option<&mut Comparisons> {
-        match &mut self.archive {
-            Some(archive) => Some(&mut archive.comparisons),
-            None => self.work.sampler.as_mut().map(|sampler| &mut sampler.comparisons),
-        }
+        self.work.sampler.as_mut().map(|sampler| &mut sampler.comparisons)
     }
 
     /// Expands states until this worker or another ends the round.
@@ -98,7 +81,7 @@ impl Worker {
         let waiting = self.stack.waiting.len();
         if waiting == 0 {
             let Some(stack) = task.exchange.steal() else { return false };
-            self.replace_stack(stack);
+            self.stack = stack;
             self.expanded_at_split = self.expanded;
         }
         // A split copies the path, which must not take longer than the work since the last one.
@@ -114,7 +97,7 @@ impl Worker {
     fn descend(&mut self, task: &Task<'_>) -> bool {
         let most = if self.expanded < ALL_TESTED || task.quota.is_some() { 1 } else { BURST };
         let before = self.work.report.taken;
-        task.stepper.descend(&mut self.stack, self.archive.as_mut(), most, &task.round, &mut self.work);
+        task.stepper.descend(&mut self.stack, most, &task.round, &mut self.work);
         self.expanded += self.work.report.taken - before;
         let report = &self.work.report;
         if !report.of_states.is_empty() || !report.of_steps.is_empty() || self.work.held.lacked.is_some() {
@@ -133,7 +116,6 @@ impl Worker {
         self.work.report.unsteady.is_none()
             && !self.is_too_deep
             && self.work.recording.steps < MAX_RECORDED_STEPS
-            && (self.archive.is_none() || self.found() <= task.archive_room)
             && task.quota.is_none_or(|quota| self.found() < quota)
             && self.work.report.taken + self.work.report.tally.generated < task.most_work
             && !task.exchange.is_over()

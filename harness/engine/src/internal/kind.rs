@@ -12,10 +12,9 @@ use crate::{Config, ModelChecker, Summary};
 use proofmark_check::AnyModel;
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_check::internal::{Query, check_actors, check_as, with_query};
-use proofmark_vocabulary::{Adapted, Checkable, Describe, Plain};
+use proofmark_vocabulary::{Checkable, Describe, Plain, refuse_described};
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState};
 use std::any::type_name;
-use std::io::{self, Write as _};
 use std::sync::Arc;
 
 /// A model whose kind is to be found.
@@ -38,10 +37,6 @@ impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, ActorMo
 
 impl<A: CheckableActor, C, H: CheckableHistory> Classify for &&Probe<'_, Actors<A, C, H>> {
     type Kind = ActorKind;
-}
-
-impl<D: Describe> Classify for &&Probe<'_, Adapted<D>> {
-    type Kind = AdaptedDescribedKind;
 }
 
 impl<D: Describe> Classify for &Probe<'_, D> {
@@ -121,48 +116,6 @@ impl DescribedKind {
     }
 }
 
-/// The kind of an [`Adapted`] around a described model, which hides the properties that [`Describe`] adds.
-#[derive(Default)]
-pub struct AdaptedDescribedKind;
-
-impl AdaptedDescribedKind {
-    /// Refuses the model.
-    ///
-    /// # Panics
-    /// Always.
-    #[track_caller]
-    pub fn check<D: Describe>(self, _: Adapted<D>, _: Config) -> Summary {
-        refuse_adapted(type_name::<D>())
-    }
-
-    /// Refuses the model.
-    ///
-    /// # Panics
-    /// Always.
-    #[track_caller]
-    pub fn checker<D: Describe>(self, _: Adapted<D>, _: Config) -> ModelChecker<Adapted<D>> {
-        refuse_adapted(type_name::<D>())
-    }
-
-    /// Refuses the model.
-    ///
-    /// # Panics
-    /// Always.
-    #[track_caller]
-    pub fn drive<D: Describe, Code>(self, _: Adapted<D>, _: Config) -> Driver<Adapted<D>, Code> {
-        refuse_adapted(type_name::<D>())
-    }
-}
-
-#[track_caller]
-fn refuse_adapted(type_name: &str) -> ! {
-    panic!(
-        "{} implements `Describe`, and `Adapted` would hide the properties that it states there. Check it without \
-         `Adapted`; `Describe::fairness` and `Describe::canonical` give it fairness and symmetry.",
-        short_name(type_name)
-    )
-}
-
 /// The kind of all other models.
 #[derive(Default)]
 pub struct PlainKind;
@@ -171,14 +124,14 @@ impl PlainKind {
     /// Checks the properties that Stateright knows.
     #[track_caller]
     pub fn check<M: Checkable>(self, model: M, config: Config) -> Summary {
-        note_hidden_actors(type_name::<M>());
+        refuse_hidden::<M>();
         test_of(&Arc::new(Plain(model)), type_name::<M>(), config).check()
     }
 
     /// Returns a checker of the properties that Stateright knows.
     #[track_caller]
     pub fn checker<M: Checkable>(self, model: M, config: Config) -> ModelChecker<M> {
-        note_hidden_actors(type_name::<M>());
+        refuse_hidden::<M>();
         let model = Arc::new(Plain(model));
         let test = test_of(&model, type_name::<M>(), config);
         ModelChecker::new(model, Discoveries::new(test))
@@ -187,16 +140,22 @@ impl PlainKind {
     /// Returns a driver that checks the properties that Stateright knows.
     #[track_caller]
     pub fn drive<M: Checkable, Code>(self, model: M, config: Config) -> Driver<M, Code> {
+        refuse_hidden::<M>();
         drive_plain(model, type_name::<M>(), config)
     }
 }
 
-/// Prints a note if a generic function has hidden that its model is an `ActorModel`.
-fn note_hidden_actors(type_name: &str) {
-    if type_name.starts_with("stateright::") && short_name(type_name) == "ActorModel" {
-        // libtest would drop the text of `eprintln!` if the test passes.
-        let _ = writeln!(
-            io::stderr(),
+/// Refuses a model whose [`Describe`] a generic function has hidden. An `ActorModel` there is only slower.
+#[track_caller]
+fn refuse_hidden<M>() {
+    let name = short_name(type_name::<M>());
+    refuse_described::<M>(
+        name,
+        "this generic function would drop the properties and the fairness that it states there. Make the function \
+         require `M: Describe`, and pass any plain model to it as `Adapted::new(model)`.",
+    );
+    if type_name::<M>().starts_with("stateright::") && name == "ActorModel" {
+        eprintln!(
             "note: this `ActorModel` is checked as a plain model; outside a generic function, \
              `proofmark_testing::check!` checks it several times as fast, and shows its messages"
         );

@@ -11,7 +11,8 @@ pub fn incomplete(judgement: &Judgement) -> String {
     if let Some(cut) = &judgement.cut {
         let has_failure = properties(judgement, PropertyVerdict::Expected).next().is_some();
         let found = if has_failure { "only expected failures" } else { "no violation" };
-        return format!("{}; {found} found so far", plain(cut));
+        let advice = if judgement.comparison.favours_fingerprints { FINGERPRINTS } else { "" };
+        return format!("{}; {found} found so far{advice}", plain(cut));
     }
     let unknown = properties(judgement, PropertyVerdict::Unknown).map(|property| property.name.as_str());
     format!("this engine does not check {}", plain(&unknown.collect::<Vec<_>>().join(", ")))
@@ -55,3 +56,6 @@ fn properties(judgement: &Judgement, verdict: PropertyVerdict) -> impl Iterator<
 pub const BOUNDARY_ADVICE: &str = "This is likely a bug that the boundary hides. If the property only needs \
     more steps, widen the boundary, or accept the doubt with `trust_boundary` of `Adapted`, `Actors` or \
     `PlainModel`, or with `Describe::trusts_boundary`.";
+
+const FINGERPRINTS: &str = "; the search kept all states, and needs less memory with `Config::fingerprints` or \
+                            `--fingerprint 64`";

@@ -94,6 +94,7 @@ impl Catalogued for Pair {
             properties: PropertySet::AllBut(left_out),
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         };
         vec![
             bound("ci", false, 2, &[]),

@@ -147,6 +147,7 @@ impl Catalogued for Dark {
             properties: PropertySet::All,
             expected: &[],
             counts: None,
+            keeps_fingerprints: false,
         }]
     }
 

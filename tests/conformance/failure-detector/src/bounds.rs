@@ -60,6 +60,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("a probe with a helper, and a crash"),
     BoundRow::new("pair")
         .set("nodes=2 probers=2 probes=2")
+        .fingerprints()
         .counts(Counts { generated: 912_727, distinct: 176_542, depth: 32 })
         .about("two nodes probe each other"),
     BoundRow::new("restart")
@@ -72,6 +73,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("a rumour reaches a third node"),
     BoundRow::new("lifeguard")
         .set("probers=2 probes=2 messages=1 lifeguard=true")
+        .fingerprints()
         .counts(Counts { generated: 999_158, distinct: 246_054, depth: 37 })
         .about("two nodes confirm a suspicion"),
     BoundRow::new("sync")

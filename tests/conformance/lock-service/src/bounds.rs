@@ -88,14 +88,17 @@ const BOUNDS: &[BoundRow] = &[
         .about("a lease of two ticks, with checkpoints"),
     BoundRow::new("deep-fence")
         .set("ticks=1 renewals=true fenced=true")
+        .fingerprints()
         .counts(Counts { generated: 962_934, distinct: 132_861, depth: 25 })
         .about("a fence, with any number of messages"),
     BoundRow::new("deep-lock-delay")
         .set("ticks=2 messages=2 renewals=true lock-delay=true failovers=true")
+        .fingerprints()
         .counts(Counts { generated: 2_317_177, distinct: 370_656, depth: 27 })
         .about("a lock-delay and failovers, with renewals"),
     BoundRow::new("deep-shared")
         .set("clients=3 shared=true")
+        .fingerprints()
         .counts(Counts { generated: 799_205, distinct: 108_201, depth: 17 })
         .about("shared and exclusive mode, with any number of messages"),
 ];

@@ -480,10 +480,12 @@ const BOUNDS: &[BoundRow] = &[
         .about("overtaking and deadlocks"),
     BoundRow::new("deep")
         .set("modes=all")
+        .fingerprints()
         .counts(Counts { generated: 4_137_937, distinct: 748_182, depth: 17 })
         .about("all five modes, with five generations"),
     BoundRow::new("deep-two-keys")
         .set("keys=2 modes=S-X generations=4")
+        .fingerprints()
         .counts(Counts { generated: 2_194_069, distinct: 248_040, depth: 17 })
         .about("two keys with shared holders, upgrades and deadlocks"),
 ];

@@ -71,6 +71,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("two servers, and every message can arrive again"),
     BoundRow::new("log")
         .set("rounds=1 slots=2 commands=2")
+        .fingerprints()
         .counts(Counts { generated: 420_544, distinct: 134_165, depth: 40 })
         .about("two slots, with gaps in the log and promises that need several messages"),
     BoundRow::new("log-pair")
@@ -135,10 +136,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("snapshots among three servers, with a crash"),
     BoundRow::new("deep-log")
         .set("slots=2 commands=2 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 33_781_129, distinct: 9_072_192, depth: 64 })
         .about("two slots and two rounds, with a crash"),
     BoundRow::new("deep-members")
         .set("slots=2 commands=0 changes=true")
+        .fingerprints()
         .counts(Counts { generated: 48_885_470, distinct: 3_192_532, depth: 37 })
         .about("competing proposers change the membership of three servers"),
 ];

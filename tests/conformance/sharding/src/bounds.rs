@@ -68,10 +68,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("an arc moves while it is written, and any node crashes"),
     BoundRow::new("keys")
         .set("keys=2 writes=3 messages=2")
+        .fingerprints()
         .counts(Counts { generated: 1_009_669, distinct: 186_556, depth: 30 })
         .about("two keys are copied one after the other"),
     BoundRow::new("writes")
         .set("routers=2 writes=2")
+        .fingerprints()
         .counts(Counts { generated: 2_263_587, distinct: 103_260, depth: 31 })
         .about("two routers write one key"),
     BoundRow::new("reads")
@@ -92,6 +94,7 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("four views, with aborts and a crash"),
     BoundRow::new("chain")
         .set("shards=3 views=3")
+        .fingerprints()
         .counts(Counts { generated: 4_487_781, distinct: 177_902, depth: 33 })
         .about("an arc moves among three shards"),
     BoundRow::new("overlap")
@@ -104,10 +107,12 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .about("a router is notified of views, and gives up after one retry"),
     BoundRow::new("deep-keys")
         .set("keys=2 writes=2")
+        .fingerprints()
         .counts(Counts { generated: 10_003_743, distinct: 427_818, depth: 33 })
         .about("two keys, and every message can arrive again"),
     BoundRow::new("deep-chain")
         .set("shards=3 views=3 crashes=1")
+        .fingerprints()
         .counts(Counts { generated: 33_553_572, distinct: 1_429_211, depth: 35 })
         .about("three shards, and a crash"),
 ];

@@ -21,5 +21,8 @@ pub(super) const BOUNDS: &[BoundRow] = &[
         .set("participants=3")
         .counts(Counts { generated: 13_029, distinct: 1_119, depth: 20 })
         .about("three participants, so that a majority differs from all"),
-    BoundRow::new("deep").set("transactions=2 crashes=1").about("two transactions with two participants, and a crash"),
+    BoundRow::new("deep")
+        .set("transactions=2 crashes=1")
+        .fingerprints()
+        .about("two transactions with two participants, and a crash"),
 ];

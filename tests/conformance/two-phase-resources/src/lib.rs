@@ -407,5 +407,6 @@ const BOUNDS: &[BoundRow] = &[
         .about("a transaction that reappears, a history that is dropped or doubted, and a crash"),
     BoundRow::new("deep")
         .set("resources=1 transactions=2 later=1")
+        .fingerprints()
         .about("three transactions with every kind of vote, and a crash"),
 ];

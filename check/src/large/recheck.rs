@@ -1,19 +1,18 @@
-//! Generates the states of a small search again, and compares all of them with `==`.
+//! Generates the states of a small search on disk or with several processes again, and compares all of them with `==`.
 //!
-//! Only the search of a test expects to be small, and the others soon stop keeping states that own heap memory.
-//! A worker of a large search also sees only the states that it generates, and none from before a checkpoint.
+//! A worker of such a search sees only the states that it generates, and none from before a checkpoint.
 
-use super::{Failed, SearchState, print_and_offer};
 use crate::collections::distinct::Distinct;
 use crate::identity::{Key, Sample, Selected};
 use crate::results::{Collision, Compared};
 use crate::runtime::panics::isolate;
+use crate::search::{SearchState, print_and_offer};
 use proofmark_vocabulary::Model;
 use std::collections::VecDeque;
 use std::time::Instant;
 
 /// The result of generating states again in this process.
-pub(crate) enum Rechecked {
+pub(super) enum Rechecked {
     /// Two states have the same fingerprint exactly if they are equal.
     All,
     /// There are too many states to check again, or the search was stopped.
@@ -24,20 +23,8 @@ pub(crate) enum Rechecked {
     TextsDiffer,
 }
 
-/// Rechecks a search in memory that has compared only a sample, and fails if that has missed a collision.
-pub(crate) fn complete_sample(search: &mut SearchState<'_>, parents: u64) -> Result<(), Failed> {
-    if search.compared() == Compared::Sample {
-        match recheck(search, parents) {
-            Rechecked::All => search.sample.mark_complete(),
-            Rechecked::Collided(collision) => return Err(Failed::Collided(collision)),
-            Rechecked::Undecided | Rechecked::TextsDiffer => {}
-        }
-    }
-    Ok(())
-}
-
 /// Generates and compares the initial states, and the successors of the first `parents` states.
-pub(crate) fn recheck(search: &SearchState<'_>, parents: u64) -> Rechecked {
+pub(super) fn recheck(search: &SearchState<'_>, parents: u64) -> Rechecked {
     let sample = Sample::for_recheck(search.any, search.options.memory);
     if !sample.may_hold(search.distinct) || search.any.compared() != Compared::Sample {
         return Rechecked::Undecided;

@@ -1,0 +1,92 @@
+//! A property is judged even if it reads a variable that `==` omits.
+
+use crate::automatic::of_test;
+use proofmark_check::{Finding, Options, Outcome, check};
+use proofmark_vocabulary::{Adapted, Describe, Model, Plain, Property};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+/// A walk through a square, which may also stand still. Some steps add to a count that `Hash` and `==` omit.
+struct Walk {
+    side: u16,
+    /// Whether a step from this place, by this offset, is counted.
+    is_counted: fn([u16; 2], [u16; 2]) -> bool,
+    most: u8,
+}
+
+#[derive(Clone, Debug, Default)]
+struct State {
+    place: [u16; 2],
+    count: u8,
+}
+
+impl PartialEq for State {
+    fn eq(&self, other: &Self) -> bool {
+        self.place == other.place
+    }
+}
+
+impl Hash for State {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.place.hash(hasher);
+    }
+}
+
+impl Model for Walk {
+    type State = State;
+    type Action = [u16; 2];
+
+    fn init_states(&self) -> Vec<State> {
+        vec![State::default()]
+    }
+
+    fn actions(&self, _: &State, actions: &mut Vec<[u16; 2]>) {
+        actions.extend([[0, 1], [1, 0], [0, 0]]);
+    }
+
+    fn next_state(&self, state: &State, offset: [u16; 2]) -> Option<State> {
+        let place = [state.place[0] + offset[0], state.place[1] + offset[1]];
+        let count = state.count.saturating_add((self.is_counted)(state.place, offset).into());
+        place.iter().all(|&at| at < self.side).then_some(State { place, count })
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("few are counted", |walk: &Self, state: &State| state.count <= walk.most)]
+    }
+}
+
+/// Returns the outcomes of a breadth-first search, of a depth-first one and of a test's.
+fn searches(model: impl Describe) -> [Outcome; 3] {
+    let model = Arc::new(model);
+    let options = Options { threads: 2, fail_fast: true, ..Options::default() };
+    [options.clone(), Options { depth_first: true, ..options.clone() }, of_test(options)]
+        .map(|options| check(&model, |_| true, &options, &()).unwrap())
+}
+
+fn steps(outcome: &Outcome) -> Option<usize> {
+    outcome.properties[0].counterexample().map(|found| found.steps.len() - 1)
+}
+
+#[test]
+fn a_single_violation_among_many_merged_states_is_found() {
+    let is_counted = |place, offset| (place, offset) == ([170, 250], [0, 0]);
+    for outcome in searches(Plain(Walk { side: 300, is_counted, most: 0 })) {
+        assert_eq!(steps(&outcome), Some(421));
+    }
+}
+
+#[test]
+fn so_is_one_that_needs_several_merged_states() {
+    let walk = || Walk { side: 4, is_counted: |_, offset| offset == [0, 0], most: 5 };
+    for outcome in [searches(Plain(walk())), searches(Adapted::new(walk()).hash_omits("the count"))].concat() {
+        assert_eq!(steps(&outcome), Some(6));
+    }
+}
+
+#[test]
+fn a_variable_that_no_property_needs_is_still_omitted() {
+    for outcome in searches(Plain(Walk { side: 60, is_counted: |_, offset| offset == [0, 0], most: u8::MAX })) {
+        assert!(matches!(outcome.properties[0].finding, Finding::Holds));
+        assert_eq!((outcome.distinct, outcome.cut), (3_600, None));
+    }
+}
