@@ -2,7 +2,7 @@
 
 mod reports;
 
-use super::args::{Format, GlobalArgs};
+use super::args::{Comparison, Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
@@ -54,8 +54,8 @@ pub(super) struct Session<'a> {
     undone: Option<String>,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
-    /// Whether searches keep all states and compare them with `==`.
-    pub(super) exact: bool,
+    /// The way in which searches tell states apart.
+    pub(super) comparison: Comparison,
     /// The states that each search has compared.
     pub(super) compared: Vec<Compared>,
     /// Number of searches that have found other counts than the recorded ones.
@@ -82,7 +82,7 @@ impl<'a> Session<'a> {
             has_sample: false,
             undone: None,
             limits: Vec::new(),
-            exact: false,
+            comparison: Comparison::default(),
             compared: Vec::new(),
             other_counts: 0,
         }
@@ -131,7 +131,7 @@ impl<'a> Session<'a> {
         options: &Options,
         accepted: Option<&Accepted>,
     ) -> Result<(Judgement, Extra), Failure> {
-        let options = Options { exact: self.exact, ..options.clone() };
+        let options = self.comparison.apply_to(options.clone());
         let (judgement, extra) =
             self.run_check(row, case, accepted, |watcher| Ok((case.check(&options, watcher)?, Extra::default())))?;
         warn_about_comparison(&judgement);
@@ -233,7 +233,8 @@ impl<'a> Session<'a> {
 
     /// Shows a judgement in one line, and any violation with the command that reproduces it.
     pub(super) fn show_briefly(&mut self, judgement: &Judgement, width: usize, case: &Case) {
-        let again = format!("{} {}{}", self.program, human::again(case), if self.exact { " --exact" } else { "" });
+        let flag = self.comparison.flag().map_or_default(|flag| format!(" {flag}"));
+        let again = format!("{} {}{flag}", self.program, human::again(case));
         human::brief(&mut self.out, &self.program, judgement, width, &again);
     }
 

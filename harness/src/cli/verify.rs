@@ -27,7 +27,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Verify) -> CommandResult {
     if let Some(time) = args.timeout {
         interrupt::limit(time);
     }
-    session.exact = args.exact;
+    session.comparison = args.comparison;
     let registry = session.registry;
     let work = Work::plan(session, registry, args)?;
     session.refuse_unwritable()?;
