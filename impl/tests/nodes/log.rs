@@ -3,7 +3,9 @@
 use super::host::{Host, node_id};
 use fastrand::Rng;
 use proofmark_core::Core;
-use proofmark_impl::replicated::{Config, Limits, Operation, Proposal, ReplicatedLog, Response, Server, StateMachine};
+use proofmark_impl::replicated::{
+    Config, Limits, Operation, Proposal, ReplicatedLog, Response, Server, StateMachine, Status,
+};
 use proofmark_testing::nodes::{Network, Nodes, Start};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -70,7 +72,7 @@ pub(super) fn test<L: ReplicatedLog<Entry>>(
         })
 }
 
-/// Lets the members change to any voters and learners. Any node may then be needed for a quorum.
+/// Lets the members change to any voters and learners. A node may stay down while no quorum needs it.
 pub(super) fn with_changes<L: ReplicatedLog<Entry>>(test: Test<L>) -> Test<L> {
     test.call("set members", |node, random| {
         let nodes = node.start.nodes;
@@ -81,7 +83,15 @@ pub(super) fn with_changes<L: ReplicatedLog<Entry>>(test: Test<L>) -> Test<L> {
         let status = node.core.log().status();
         status.voters.union(&status.learners).map(|member| member.index()).collect()
     })
-    .tolerated_failures(|_| 0)
+    .may_stay_down(|nodes, _| nodes.iter().flatten().all(|node| has_quorum(node.core.log(), nodes)))
+}
+
+/// Returns whether enough of the voters that a node knows are running. Its status does not tell the old voters of a
+/// change from the new ones, so it then needs them all.
+fn has_quorum<L: ReplicatedLog<Entry>>(log: &L, nodes: &[Option<&Node<L>>]) -> bool {
+    let Status { voters, is_settled, .. } = log.status();
+    let needed = if is_settled { log.voters_needed(voters.len()) } else { voters.len() };
+    voters.iter().filter(|voter| nodes[voter.index()].is_some()).count() >= needed
 }
 
 /// Returns limits of which a random subset is tiny.

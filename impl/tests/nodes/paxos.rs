@@ -1,4 +1,4 @@
-//! Multi-Paxos. It has two tests, since flexible quorums and a change of members need all nodes to return.
+//! Multi-Paxos. It has two tests, since flexible quorums and a change of members do not survive every minority.
 
 use super::assert_passes;
 use super::host::node_id;

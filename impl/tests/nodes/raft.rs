@@ -1,4 +1,4 @@
-//! Raft. It has three tests, since leases need bounded drift, and a change of members needs all nodes to return.
+//! Raft. It has three tests, since leases need bounded drift, and a change of members alters the quorums.
 
 use super::assert_passes;
 use super::host::node_id;
