@@ -413,19 +413,24 @@ impl<T, H> Threads<T, H> {
 
     /// Sets how often loom or the scheduler may preempt threads in one interleaving. The default is 2. The scheduler
     /// finishes this bound in all small scenarios only if it is set, and otherwise stops after its [`runs`](Self::runs).
+    ///
+    /// shuttle changes the threads' priorities this often in half of its runs. On real threads, the option is the gap
+    /// `unused-option:preemptions`.
     #[track_caller]
     pub fn preemptions(mut self, preemptions: u8) -> Self {
         if preemptions == 0 {
             misuse("`preemptions` must be at least 1");
         }
         self.test.options.preemptions = preemptions;
-        self.test.options.has_explicit_preemptions = true;
+        self.test.options.stated.preemptions = true;
         self
     }
 
     /// Limits the length of an interleaving, in loom's branches or the others' steps. The defaults are 5,000 and 100,000.
+    /// On real threads, the option is the gap `unused-option:max_branches`.
     pub fn max_branches(mut self, branches: usize) -> Self {
         self.test.options.max_branches = branches;
+        self.test.options.stated.max_branches = true;
         self
     }
 
@@ -446,8 +451,12 @@ impl<T, H> Threads<T, H> {
 
     /// Sets how often each scenario runs under shuttle or on real threads. The default is 200. The scheduler gives more
     /// to pins and to the smallest scenarios.
+    ///
+    /// loom always finishes its bound of [`preemptions`](Self::preemptions). If this option is set, each of its passes
+    /// then tries up to this many interleavings with one more preemption.
     pub fn runs(mut self, runs: usize) -> Self {
         self.test.options.runs = runs;
+        self.test.options.stated.runs = true;
         self
     }
 

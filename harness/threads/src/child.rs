@@ -1,6 +1,6 @@
 //! The child process: checks the scenarios of its job, up to the first failure after which it cannot go on.
 
-use crate::coverage::is_success;
+use crate::coverage::{digest, is_success};
 use crate::execution::{Outcome, Pass, Program, Record};
 use crate::explorer::Trace;
 use crate::isolate::{self, Exploration};
@@ -147,7 +147,7 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
         let operation = program.steps[record.call].operation;
         let is_in_thread = program.thread_of(record.call).is_some();
         if is_in_thread {
-            report.results.entry(operation).or_default().insert(response.clone());
+            report.results.entry(operation).or_default().insert(digest(response));
         }
         // Chance decides the order of real threads, but must not decide a gap.
         if (is_in_thread || !program.test.explorer.takes_turns())

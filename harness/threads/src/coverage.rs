@@ -1,7 +1,8 @@
 //! The result of a search that has found no bug, and its gaps.
 
 use crate::gaps::{
-    FAILING_OPERATION, LOWERED_PREEMPTIONS, STOPPED_CLOCK, UNCHECKED_WRITE, UNINTERRUPTED_OPERATION, UNSHARED_VALUE,
+    FAILING_OPERATION, LOWERED_PREEMPTIONS, NO_INTERLEAVING, ONE_PROCESSOR, STOPPED_CLOCK, UNCHECKED_WRITE,
+    UNFINISHED_OPERATION, UNINTERRUPTED_OPERATION, UNSHARED_VALUE, UNUSED_OPTION,
 };
 use crate::protocol::{Clock, Report, Search, Skip, Summary};
 use crate::test::{Operation, Options, Test};
@@ -9,6 +10,7 @@ use proofmark_check::text::{abridge, all_of, plural};
 use proofmark_child::internal::gaps::Gap;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::{self, Write as _};
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 /// The counts of a test that has passed. `Display` also states its bounds and the results of each operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +55,10 @@ impl Summary {
         if test.explorer.is_exhaustive() {
             let _ =
                 write!(line, ", with at most {}", plural(test.options.preemptions.into(), "preemption", "preemptions"));
+            if test.options.runs_beyond_bound() > 0 {
+                let runs = plural(test.options.runs_beyond_bound(), "run", "runs");
+                let _ = write!(line, ", and up to {runs} in each pass with one more");
+            }
         } else if test.explorer.is_scheduler() {
             line += &searches(reports);
         } else {
@@ -147,16 +153,16 @@ pub(crate) fn has_interleaved(reports: &[Report]) -> bool {
     reports.iter().any(|report| !report.interrupted.is_empty())
 }
 
-pub(crate) fn is_interrupted(reports: &[Report], operation: usize) -> bool {
+fn is_interrupted(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.interrupted.contains(&operation))
 }
 
 /// Returns whether an operation uses a lasting `Value`, as through a guard. That is checked even without an interruption.
-pub(crate) fn uses_value(reports: &[Report], operation: usize) -> bool {
+fn uses_value(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.value_users.contains(&operation))
 }
 
-pub(crate) fn has_returned(reports: &[Report], operation: usize) -> bool {
+fn has_returned(reports: &[Report], operation: usize) -> bool {
     reports.iter().any(|report| report.results.contains_key(&operation))
 }
 
@@ -195,17 +201,64 @@ pub(crate) fn gaps_of_explorer(test: &Test, reports: &[Report], unpaused: &[Stri
     if !unpaused.is_empty() {
         gaps.push(UNCHECKED_WRITE.gap(format!("a write to a value ({}) is not checked for races", all_of(unpaused))));
     }
+    if !test.explorer.takes_turns() {
+        gaps.extend(gaps_of_real_threads(&test.options));
+    }
     gaps
+}
+
+/// Returns the gaps that follow from the options and the machine. Whether calls have overlapped depends on the load, so
+/// only the summary states that.
+fn gaps_of_real_threads(options: &Options) -> Vec<Gap> {
+    let mut gaps = Vec::new();
+    for (name, is_stated) in
+        [("preemptions", options.stated.preemptions), ("max_branches", options.stated.max_branches)]
+    {
+        if is_stated {
+            gaps.push(UNUSED_OPTION.gap_of(name, format!("`{name}` has no effect on real threads")));
+        }
+    }
+    if options.processors == 1 {
+        gaps.push(ONE_PROCESSOR.gap("the real threads had only one processor"));
+    }
+    gaps
+}
+
+/// Returns the gap of scenarios with several threads, if the explorer has not interleaved the user's operations.
+pub(crate) fn gap_of_interleavings(test: &Test, reports: &[Report], has_searched: bool) -> Option<Gap> {
+    const REASON: &str = "no thread ever ran in the middle of another's call";
+    if !test.explorer.takes_turns() {
+        return None;
+    }
+    if !has_interleaved(reports) {
+        return Some(NO_INTERLEAVING.gap(format!("{REASON} {}", test.explorer.place())));
+    }
+
+    // A test whose own operations only use a shared value is about the drops, as that of a reference count is.
+    let own = || (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation));
+    let tests_drops = own().all(|operation| uses_value(reports, operation));
+    if !has_searched || tests_drops || own().any(|operation| is_interrupted(reports, operation)) {
+        return None;
+    }
+    Some(NO_INTERLEAVING.gap(format!("{REASON}, except `drop`")))
 }
 
 /// Returns what the scenarios have left untested about the operations. Only a finished search of generated scenarios
 /// should exercise them all.
 pub(crate) fn gaps_of_operations(test: &Test, reports: &[Report]) -> Vec<Gap> {
     let mut gaps = Vec::new();
-    for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
+    for operation in 0..test.operations.len() {
         let name = test.name_of(operation);
         let is_in =
             |set: fn(&Report) -> &BTreeSet<usize>| reports.iter().any(|report| set(report).contains(&operation));
+        // On real threads, the successes include those before and after the threads, which need no luck.
+        if !has_returned(reports, operation) && !is_in(|report| &report.successes) {
+            gaps.push(UNFINISHED_OPERATION.gap_of(&name, format!("`{name}` never returned in a thread")));
+        }
+        if !is_listed(test, reports, operation) {
+            continue;
+        }
+
         if !is_in(|report| &report.successes) {
             let results = list(&results(reports, operation));
             gaps.push(FAILING_OPERATION.gap_of(&name, format!("`{name}` returned only {results}")));
@@ -236,6 +289,15 @@ pub(crate) fn gaps_of_operations(test: &Test, reports: &[Report]) -> Vec<Gap> {
     gaps
 }
 
+/// Returns a short text that a summary shows like this response, and that differs from those of other responses.
+pub(crate) fn digest(response: &str) -> String {
+    if response.chars().nth(MAX_RESULT_CHARS).is_none() {
+        return response.to_owned();
+    }
+    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(response);
+    format!("{}{hash:x}", abridge(response, MAX_RESULT_CHARS))
+}
+
 /// Lists some results. One of each variant comes first, so that many errors do not hide a success.
 fn list(results: &BTreeSet<&String>) -> String {
     let mut variants = HashSet::new();
@@ -259,3 +321,23 @@ fn variant(result: &str) -> &str {
 const REFUSALS: [&str; 3] = ["None", "Err", "false"];
 const MAX_RESULTS: usize = 6;
 const MAX_RESULT_CHARS: usize = 40;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::explorer::Real;
+
+    #[test]
+    fn real_threads_need_a_second_processor() {
+        let gaps = |processors| gaps_of_real_threads(&Options { processors, ..Options::new(&Real) });
+        assert_eq!(gaps(1).iter().map(Gap::name).collect::<Vec<_>>(), ["one-processor"]);
+        assert_eq!(gaps(2), []);
+    }
+
+    #[test]
+    fn the_digest_of_a_long_response_is_short_and_distinct() {
+        let [one, other] = ["1", "2"].map(|end| "ä".repeat(10_000) + end);
+        assert!(digest(&one).len() < 200 && digest(&one) != digest(&other));
+        assert_eq!(list(&BTreeSet::from([&digest(&one)])), list(&BTreeSet::from([&one])));
+    }
+}

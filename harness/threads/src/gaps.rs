@@ -6,6 +6,16 @@ proofmark_child::gap_kinds! {
          `preemptions(1)`, or use the scheduler.";
     UNCHECKED_WRITE = "unchecked-write", Incomplete,
         "The writer seems to hold a lock or `RefCell` of std, which stops all threads. Use the explorer's types there.";
+    UNUSED_OPTION = "unused-option", Incomplete,
+        "The operating system schedules real threads. Set the option only for the other explorers.";
+    ONE_PROCESSOR = "one-processor", Incomplete,
+        "Calls then overlap only if they wait. Give the test a second processor, or use the scheduler.";
+    NO_INTERLEAVING = "no-interleaving", Vacuous,
+        "The object must use the atomics and locks of loom 0.7 or shuttle 0.9, for which most crates need a feature or \
+         RUSTFLAGS=\"--cfg loom\". The scheduler sees no C code, assembly or I/O. To test only the drops, let each \
+         operation read a `Value` that the object holds.";
+    UNFINISHED_OPERATION = "unfinished-operation", Vacuous,
+        "Raise `max_calls`, or add an operation that enables it.";
     FAILING_OPERATION = "failing-operation", Vacuous,
         "Raise `max_calls`, fill the object in its constructor, or add an operation or a role that lets it succeed.";
     STOPPED_CLOCK = "stopped-clock", Vacuous,

@@ -182,22 +182,15 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
     let mut idle_time = Duration::ZERO;
     loop {
         if let Ok(end) = ended.recv_timeout(interval) {
-            return end;
+            // Many short explorations can fill the memory too.
+            return end.and_then(|()| check_memory(&test.options));
         }
 
         if let Some(signal) = test.explorer.crash() {
             return Err(Failure::new(Kind::Abort, format!("a thread crashes with {signal}")));
         }
 
-        let limit = memory_limit(&test.options);
-        if memory::resident() > limit {
-            let message = format!(
-                "a process needs more than {} (`max_memory`). A call may allocate without limit, or leak memory in \
-                 each interleaving.",
-                bytes(limit)
-            );
-            return Err(Failure::new(Kind::Incomplete, message));
-        }
+        check_memory(&test.options)?;
 
         let previous = mem::replace(&mut executions, lock(shared).executions);
         idle_time = if previous == executions { idle_time + interval } else { Duration::ZERO };
@@ -212,6 +205,19 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
             return Err(Failure::new(Kind::Hang, message));
         }
     }
+}
+
+fn check_memory(options: &Options) -> Result<(), Failure> {
+    let limit = memory_limit(options);
+    if memory::resident() <= limit {
+        return Ok(());
+    }
+    let message = format!(
+        "a process needs more than {} (`max_memory`). A call may allocate without limit, or leak memory in each \
+         interleaving.",
+        bytes(limit)
+    );
+    Err(Failure::new(Kind::Incomplete, message))
 }
 
 fn memory_limit(options: &Options) -> u64 {

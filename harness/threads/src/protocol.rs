@@ -121,7 +121,7 @@ pub(crate) struct Report {
     pub extent: Extent,
     /// Whether a yield has kept the explorer from trying some interleavings.
     pub has_yielded: bool,
-    /// The distinct responses of each operation that has returned in a thread.
+    /// The digests of the distinct responses of each operation that has returned in a thread.
     pub results: BTreeMap<usize, BTreeSet<String>>,
     /// Whether the self-test could not read the explorer's log.
     pub lacks_log: bool,

@@ -1,8 +1,6 @@
 //! The test's own process: hands scenarios to child processes, and gives the verdict.
 
-use crate::coverage::{
-    gaps_of_explorer, gaps_of_operations, has_interleaved, has_returned, is_interrupted, uses_value,
-};
+use crate::coverage::{gap_of_interleavings, gaps_of_explorer, gaps_of_operations, has_interleaved};
 use crate::findings::Findings;
 use crate::pin::{self, Pinned};
 use crate::protocol::{Failure, Job, Kind, Purpose, Report, Summary};
@@ -214,7 +212,15 @@ impl Search<'_> {
             }
         }
         let pins = progress.reports.len();
-        let reports = self.check_generated(progress)?;
+        let mut reports = self.check_generated(progress)?;
+        // On a busy machine, real threads may have run one after another.
+        for _ in 1..MAX_ATTEMPTS {
+            if test.explorer.takes_turns() || has_interleaved(&reports) {
+                break;
+            }
+            reports.truncate(pins);
+            reports = self.check_generated(Progress { reports, ..Progress::default() })?;
+        }
 
         let has_searched = reports.len() > pins;
         let summary = Summary::of(test, &reports);
@@ -225,15 +231,12 @@ impl Search<'_> {
         if summary.interleavings == 0 {
             return vacuous("no scenario has run. A scenario needs two threads whose calls can all return.");
         }
-        // A failure may shrink to a pin without threads.
-        if (has_parallel_pin || has_searched) && !has_interleaved(&reports) {
-            return vacuous(&format!("no thread ever ran in the middle of another's call. {}", test.explorer.remedy()));
-        }
-        if has_searched && let Some(why) = untested_operations(test, &reports) {
-            return vacuous(&why);
-        }
 
         let mut gaps = gaps_of_explorer(test, &reports, &self.unpaused);
+        // A failure may shrink to a pin without threads.
+        if has_parallel_pin || has_searched {
+            gaps.extend(gap_of_interleavings(test, &reports, has_searched));
+        }
         if has_searched {
             gaps.extend(gaps_of_operations(test, &reports));
         }
@@ -457,28 +460,9 @@ impl Search<'_> {
     }
 }
 
-/// Returns the reason why generated scenarios say nothing about the user's operations, if any.
-fn untested_operations(test: &Test, reports: &[Report]) -> Option<String> {
-    let operations = 0..test.operations.len();
-    if let Some(operation) = operations.clone().find(|&operation| !has_returned(reports, operation)) {
-        let advice = "Raise `max_calls`, or add an operation that enables it.";
-        return Some(format!("`{}` never returned in a thread. {advice}", test.name_of(operation)));
-    }
-
-    // A test whose own operations only use a shared value is about the drops, as that of a reference count is.
-    let own: Vec<_> = operations.filter(|&operation| !test.operations[operation].is_drop()).collect();
-    let tests_drops = own.iter().all(|&operation| uses_value(reports, operation));
-    if tests_drops || own.iter().any(|&operation| is_interrupted(reports, operation)) {
-        return None;
-    }
-    let remedy = test.explorer.remedy();
-    Some(format!(
-        "no thread ever ran in the middle of another's call, except `drop`. {remedy}\nTo test only the drops, let each \
-         operation read a `Value` that the object holds."
-    ))
-}
-
 /// Number of child processes among which the scenarios are divided, as far as the sizes of a batch allow.
 const BATCHES: usize = 128;
 const MIN_BATCH: usize = 3;
 const MAX_BATCH: usize = 64;
+/// The most searches on real threads, if no calls overlap in them.
+const MAX_ATTEMPTS: usize = 3;

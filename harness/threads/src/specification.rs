@@ -215,6 +215,10 @@ impl Specification {
             if !visited.insert((state.clone(), threads.clone())) {
                 continue;
             }
+            // The orders of a large scenario are too many to try. It runs instead, and is left out if it does block.
+            if visited.len() * program.after.start > MAX_TRIED_CALLS {
+                return None;
+            }
             let next: Vec<_> = threads.iter().filter_map(|calls| calls.clone().next()).collect();
             if can_block && self.may_wait(&state, &next) {
                 return Some(blocks);
@@ -267,3 +271,6 @@ impl State {
 fn outcome_of(history: &[Record], call: usize) -> Option<Outcome> {
     Some(history.iter().find(|record| record.call == call)?.outcome.clone())
 }
+
+/// The most calls on one thread that may go into deciding whether to skip a scenario.
+const MAX_TRIED_CALLS: usize = 100_000;

@@ -36,8 +36,6 @@ pub(crate) struct Options {
     pub max_calls: usize,
     pub max_threads: usize,
     pub preemptions: u8,
-    /// Whether the user has set `preemptions`. The scheduler then finishes that bound, whatever it costs.
-    pub has_explicit_preemptions: bool,
     pub max_branches: usize,
     pub random_scenarios: usize,
     pub random_calls: usize,
@@ -48,6 +46,19 @@ pub(crate) struct Options {
     pub run_timeout: Duration,
     pub max_memory: Option<u64>,
     pub pins: Vec<Pin>,
+    pub stated: Stated,
+    /// Number of processors that this process may use.
+    pub processors: usize,
+}
+
+/// The options that the user has set, where that matters beyond their values.
+#[derive(Default)]
+pub(crate) struct Stated {
+    /// The scheduler then finishes that bound, whatever it costs.
+    pub preemptions: bool,
+    /// loom then tries that many interleavings beyond its bound.
+    pub runs: bool,
+    pub max_branches: bool,
 }
 
 impl Options {
@@ -58,7 +69,6 @@ impl Options {
             max_calls: 4,
             max_threads: 3,
             preemptions: 2,
-            has_explicit_preemptions: false,
             max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
             random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
             random_calls: 8,
@@ -69,7 +79,14 @@ impl Options {
             run_timeout: Duration::from_secs(20),
             max_memory: None,
             pins: Vec::new(),
+            stated: Stated::default(),
+            processors,
         }
+    }
+
+    /// Returns the number of interleavings that loom tries with one more preemption than its bound.
+    pub(crate) fn runs_beyond_bound(&self) -> usize {
+        if self.stated.runs { self.runs } else { 0 }
     }
 }
 

@@ -7,6 +7,7 @@ mod gaps;
 mod histories;
 mod memory;
 mod processes;
+mod sizes;
 mod specifications;
 mod verdicts;
 mod waiting;

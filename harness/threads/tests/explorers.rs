@@ -21,6 +21,17 @@ fn shuttle_finds_a_bug_that_needs_a_large_scenario() {
 }
 
 #[test]
+fn shuttle_interleaves_more_with_more_preemptions() {
+    let histories = |preemptions| {
+        let test = Threads::shuttle(shuttle::sync::atomic::AtomicUsize::default)
+            .operation("add", |counter, _| counter.fetch_add(1, SeqCst))
+            .pin("; add, add, add, add | add, add, add, add;");
+        test.max_calls(0).random_scenarios(0, 0).preemptions(preemptions).assert_ok().histories
+    };
+    assert!(histories(1) < histories(8));
+}
+
+#[test]
 fn an_object_without_the_types_of_shuttle_is_vacuous() {
     let test = Threads::shuttle(|| ()).operation("write", |_, call| call.value().replace(0));
     fails(test.runs(10).random_scenarios(0, 0), &["is vacuous", "shuttle 0.9"]);
@@ -87,9 +98,10 @@ fn real_threads_give_a_sample() {
             .max_calls(2)
             .random_scenarios(2, 4)
             .runs(10)
+            .accept(["one-processor"])
     };
 
-    // On a busy machine, `pass` may never run during a short delay. The sample is then vacuous, or misses the bug.
+    // On a busy machine, `pass` may never run during a short delay. The sample then misses the bug.
     let sample = "on real threads; this is only a sample";
     for (wakes, expected) in [(true, sample), (false, "loses a wakeup")] {
         let mut delay = Duration::from_millis(1);
@@ -99,10 +111,8 @@ fn real_threads_give_a_sample() {
                 Ok(summary) => assert!(summary.contains(sample), "{summary}"),
                 Err(panic) => {
                     let message = panic.downcast::<String>().unwrap();
-                    if !wakes && message.contains(expected) {
-                        break;
-                    }
-                    assert!(message.contains("no thread ever ran in the middle"), "{message}");
+                    assert!(!wakes && message.contains(expected), "{message}");
+                    break;
                 }
             }
             assert!(delay < Duration::from_secs(1), "no run has said `{expected}`");

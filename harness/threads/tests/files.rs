@@ -80,7 +80,7 @@ fn a_pin_that_passes_on_real_threads_does_not_end_the_test() {
     let test =
         |is_broken: bool| Threads::real(|| ()).operation("rest", move |_, _| assert!(!is_broken)).max_calls(2).runs(1);
     if env::var_os(INNER).is_some() {
-        test(false).random_scenarios(0, 0).assert_ok();
+        test(false).random_scenarios(0, 0).accept(["one-processor"]).assert_ok();
         return;
     }
 

@@ -90,19 +90,27 @@ fn a_single_access_that_conflicts_with_no_other_is_no_gap() {
 #[test]
 fn the_luck_of_real_threads_decides_no_gap() {
     let test = Threads::real(|| ())
-        .role("slow", 2, |()| ())
+        .role("idle", 2, |()| ())
         .without_drop()
-        // Some calls then overlap even on one processor.
-        .operation("rest", |(), _| thread::sleep(Duration::from_millis(20)))
+        .operation("rest", |(), _| ())
         .role("quick", 1, |()| 0)
         .without_drop()
         // Only a final call can be the second one.
         .operation("is second", |calls, _| std::mem::replace(calls, 1) == 1)
         .max_calls(2)
         .random_scenarios(0, 0)
-        .runs(10);
-    let coverage = test.assert_ok();
+        .runs(1);
+    let coverage = test.accept(["one-processor"]).assert_ok();
     assert!(coverage.to_string().contains("`quick.is second` returned false"), "{coverage}");
+}
+
+#[test]
+fn real_threads_refuse_the_options_that_they_cannot_apply() {
+    let test = || Threads::real(|| ()).operation("rest", |_, _| ()).max_calls(2).random_scenarios(0, 0).runs(1);
+    let stated = || test().preemptions(2).max_branches(100).accept(["one-processor"]);
+    let line = r#"`.accept(["unused-option:preemptions", "unused-option:max_branches"])`"#;
+    fails(stated(), &["is incomplete: `preemptions` has no effect on real threads", line]);
+    stated().accept(["unused-option"]).assert_ok();
 }
 
 #[test]

@@ -28,6 +28,22 @@ fn the_result_states_its_bounds_and_is_the_same_for_any_number_of_processes() {
 }
 
 #[test]
+fn stated_runs_take_loom_beyond_its_bound() {
+    // To see three values, `watch` must be preempted twice, and the other thread once.
+    let test = || {
+        let watch = |counter: &AtomicUsize| [(); 3].map(|()| counter.fetch_add(0, AcqRel));
+        let test = counter().operation("watch", move |counter, _| assert_ne!(watch(counter), [0, 1, 2]));
+        test.max_calls(0).pin("; watch | add, add;").preemptions(2)
+    };
+    let within_bound = test().assert_ok();
+    fails(test().runs(10_000), &["panics"]);
+
+    let coverage = test().runs(1).assert_ok();
+    assert_eq!(coverage.interleavings, within_bound.interleavings + 2, "each of the two passes has one more");
+    assert!(coverage.to_string().contains("and up to 1 run in each pass with one more"), "{coverage}");
+}
+
+#[test]
 fn a_final_call_reveals_a_lost_update() {
     let texts = [
         "is not linearizable",

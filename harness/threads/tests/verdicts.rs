@@ -1,6 +1,7 @@
 //! Limits, crashes, and tests that test nothing.
 
 use crate::fails;
+use crate::gaps::has_gaps;
 use crate::histories::counter;
 use loom::sync::Mutex;
 use proofmark_threads::{Threads, Value};
@@ -10,9 +11,14 @@ use std::time::Duration;
 
 #[test]
 fn an_object_without_the_types_of_loom_is_vacuous() {
-    let test = Threads::loom(|| AtomicUsize::new(0))
-        .operation("add", |counter, call| counter.fetch_add(call.value().get(), SeqCst));
-    fails(test.max_calls(2), &["is vacuous", "--cfg loom"]);
+    let test = || {
+        Threads::loom(|| AtomicUsize::new(0))
+            .operation("add", |counter, call| counter.fetch_add(call.value().get(), SeqCst))
+            .max_calls(2)
+    };
+    let texts = ["is vacuous: no thread ever ran in the middle", "--cfg loom"];
+    has_gaps(test, &texts, &["no-interleaving", "uninterrupted-operation:add"]);
+    has_gaps(|| test().max_calls(0).pin("; add | add;"), &texts, &["no-interleaving"]);
 }
 
 #[test]
@@ -20,7 +26,8 @@ fn an_interrupted_drop_counts_only_in_a_test_of_drops() {
     let test = || {
         Threads::loom(|| loom::sync::Arc::new(AtomicUsize::new(0))).role("user", 2, |count| count.clone()).max_calls(2)
     };
-    fails(test().operation("next", |count, _| count.fetch_add(1, SeqCst)), &["is vacuous", "except `drop`"]);
+    let unseen = || test().operation("next", |count, _| count.fetch_add(1, SeqCst));
+    has_gaps(unseen, &["is vacuous", "except `drop`"], &["no-interleaving", "uninterrupted-operation:user.next"]);
     assert_eq!(test().assert_ok().scenarios, 1);
 }
 
@@ -90,7 +97,8 @@ fn an_attempt_that_loom_blocks_is_no_deadlock() {
 #[test]
 fn a_test_that_leaves_out_an_operation_is_vacuous() {
     fails(Threads::loom(|| ()), &["is vacuous: no scenario"]);
-    fails(counter().operation("never", |_, _| ()).when(|_| false), &["is vacuous: `never` never returned"]);
+    let test = || counter().operation("never", |_, _| ()).when(|_| false);
+    has_gaps(test, &["is vacuous: `never` never returned"], &["unfinished-operation:never"]);
 }
 
 #[test]

@@ -27,13 +27,11 @@ impl Explorer for Loom {
     }
 
     fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
-        // Two threads that spin for a third can yield to each other for ever. loom counts no preemption for that, and so
-        // tries ever longer interleavings. Once its preemptions are spent, it schedules fairly.
-        let can_starve = threads > 2 && options.preemptions > 1;
-        let max_yields = if can_starve { MAX_YIELDS } else { usize::MAX };
-        let is_abandoned = search(options, options.preemptions, max_yields, Arc::clone(&body));
+        let is_abandoned = search(options, threads, options.preemptions, None, Arc::clone(&body));
         if is_abandoned {
-            search(options, 1, usize::MAX, body);
+            search(options, threads, 1, None, body);
+        } else if threads > 1 && options.runs_beyond_bound() > 0 {
+            search(options, threads, options.preemptions.saturating_add(1), Some(options.runs_beyond_bound()), body);
         }
         Extent { has_lower_bound: is_abandoned, ..Extent::default() }
     }
@@ -122,11 +120,22 @@ impl Explorer for Loom {
 }
 
 /// Runs loom. Returns whether the search was abandoned because an interleaving had too many yields.
-fn search(options: &Options, preemptions: u8, max_yields: usize, body: Body) -> bool {
+fn search(options: &Options, threads: usize, preemptions: u8, max_runs: Option<usize>, body: Body) -> bool {
+    // Two threads that spin for a third can yield to each other for ever. loom counts no preemption for that, and so
+    // tries ever longer interleavings. Once its preemptions are spent, it schedules fairly.
+    let can_starve = threads > 2 && preemptions > 1;
+    let max_yields = if can_starve { MAX_YIELDS } else { usize::MAX };
+
     let mut builder = loom::model::Builder::new();
     builder.preemption_bound = Some(preemptions.into());
     builder.max_branches = options.max_branches;
     builder.location = true;
+    // loom's environment variables would otherwise end the search unnoticed.
+    builder.max_duration = None;
+    builder.checkpoint_file = None;
+    // loom counts from 1, and compares the count with its limit only at a checkpoint.
+    builder.max_permutations = max_runs.map(|runs| runs.saturating_add(1));
+    builder.checkpoint_interval = builder.max_permutations.unwrap_or(usize::MAX);
 
     let result = Arc::new(AtomicBool::new(false));
     let is_abandoned = Arc::clone(&result);

@@ -16,7 +16,7 @@ impl Explorer for Real {
     }
 
     fn remedy(&self) -> &'static str {
-        "Real threads need two idle processors, or more `runs`."
+        "On real threads, a deadlock or the lost wakeup of a `blocking` call looks like a hang."
     }
 
     fn shares_thread(&self) -> bool {

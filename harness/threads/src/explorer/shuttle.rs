@@ -33,8 +33,9 @@ impl Explorer for Shuttle {
         let same_body = Arc::clone(&body);
         Runner::new(uniform, config.clone()).run(move || same_body());
         if with_priorities > 0 {
-            Runner::new(PctScheduler::new_from_seed(options.seed, PCT_DEPTH, with_priorities), config)
-                .run(move || body());
+            // A search of depth d changes the priorities d - 1 times.
+            let depth = usize::from(options.preemptions) + 1;
+            Runner::new(PctScheduler::new_from_seed(options.seed, depth, with_priorities), config).run(move || body());
         }
         Extent::default()
     }
@@ -88,5 +89,3 @@ fn spin() {
 }
 
 define_counter!();
-
-const PCT_DEPTH: usize = 3;

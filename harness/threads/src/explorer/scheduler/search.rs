@@ -145,14 +145,7 @@ impl Systematic {
         let max_cost = PREEMPTION * usize::from(plan.options.preemptions);
         let pair = |cost| [false, true].map(|is_in_lock| Queue { cost, is_in_lock, candidates: Vec::new() });
         let queues = (0..=max_cost).flat_map(pair).collect();
-        Self {
-            queues,
-            max_cost,
-            is_unlimited: plan.options.has_explicit_preemptions,
-            rng,
-            threads: plan.threads,
-            spent: 0,
-        }
+        Self { queues, max_cost, is_unlimited: plan.options.stated.preemptions, rng, threads: plan.threads, spent: 0 }
     }
 
     fn run(&mut self, budget: usize, is_late: &dyn Fn() -> bool, execute: &mut Execute<'_>) -> Search {
