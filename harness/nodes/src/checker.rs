@@ -104,9 +104,9 @@ pub(crate) trait Checker {
         None
     }
 
-    /// Returns whether it has stopped judging this run.
-    fn has_lost_track(&self) -> bool {
-        false
+    /// Returns how well it knows the state after the crashes of this run.
+    fn tracking(&self) -> Tracking {
+        Tracking::Exact
     }
 
     /// Adds what some run must have shown.
@@ -170,6 +170,19 @@ pub(crate) enum FailureKind {
     Incomplete,
     /// The process has reached its memory limit, for which another run may be to blame.
     Memory,
+    /// The search no longer needs the run. No report shows this.
+    Cancelled,
+}
+
+/// A checker's knowledge of the state, from best to worst.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tracking {
+    #[default]
+    Exact,
+    /// A crash may have undone actions, so several states have been possible.
+    Uncertain,
+    /// Too many states are possible, so the rest of the run is not judged.
+    Lost,
 }
 
 /// For each reason to call a test vacuous, whether a run has refuted it.

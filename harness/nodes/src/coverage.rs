@@ -1,7 +1,7 @@
 //! The totals of a search, whether it has tested anything, and its gaps.
 
 use crate::Fault;
-use crate::checker::{Purpose, Witnesses};
+use crate::checker::{Purpose, Tracking, Witnesses};
 use crate::gaps::{
     FEW_DECISIONS, INEFFECTIVE_FAULT, MOSTLY_KNOWN_FAILURES, NO_FAILOVER, NO_PERMANENT_CRASH, PARTLY_JUDGED,
 };
@@ -54,6 +54,8 @@ pub(crate) struct Tally {
     // These count only the runs with faults that have passed.
     passed: u64,
     deciding_runs: u64,
+    /// Number of runs in which a crash may have undone actions of a model, including the partly judged ones.
+    uncertain_runs: u64,
     partly_judged_runs: u64,
     messages: u64,
     faults: [u64; Fault::ALL.len()],
@@ -89,7 +91,8 @@ impl Tally {
 
         self.passed += 1;
         self.deciding_runs += u64::from(run.early_decisions > 0);
-        self.partly_judged_runs += u64::from(run.is_partly_judged);
+        self.uncertain_runs += u64::from(run.tracking != Tracking::Exact);
+        self.partly_judged_runs += u64::from(run.tracking == Tracking::Lost);
         self.messages += run.counts.messages;
         self.stops += run.counts.stops;
         for (total, number) in self.faults.iter_mut().zip(run.counts.faults) {
@@ -131,8 +134,9 @@ impl Tally {
             let time = test.time_text(MAX_TIMEOUTS * test.longest_timeout);
             gaps.push(NO_FAILOVER.gap(format!("with {nodes}, nothing is decided for {time} while the leader is down")));
         }
-        if self.partly_judged_runs * 2 > self.passed {
-            gaps.push(PARTLY_JUDGED.gap("the model judged only a part of most runs"));
+        // Most runs have no such crash, so they would hide a model that can follow none.
+        if self.partly_judged_runs * 2 > self.uncertain_runs {
+            gaps.push(PARTLY_JUDGED.gap("the model judged only a part of most runs with a crash during a step"));
         }
 
         if test.has(Purpose::Decisions) && self.deciding_runs * 10 < self.passed {

@@ -4,7 +4,7 @@ proofmark_child::gap_kinds! {
     NO_FAILOVER = "no-failover", Incomplete,
         "Check the election, and the longest timeout that the test states.";
     PARTLY_JUDGED = "partly-judged", Incomplete,
-        "Compare more of the nodes' state, so that fewer states of the model explain a run.";
+        "Report fewer actions in each step, or give them arguments that rule out the states which a crash has undone.";
     FEW_DECISIONS = "few-decisions", Vacuous,
         "Check the longest timeout, and exclude faults that the protocol does not tolerate with `without`.";
     INEFFECTIVE_FAULT = "ineffective-fault", Vacuous,

@@ -1,6 +1,6 @@
 //! Performs runs on the driver's pool of threads, which detects those that hang.
 
-use crate::checker::{Checked, Failure, FailureKind, Witnesses};
+use crate::checker::{Checked, Failure, FailureKind, Tracking, Witnesses};
 use crate::event::{Event, Numbered};
 use crate::measure::{self, Measures};
 use crate::schedule::{self, Plan};
@@ -54,13 +54,15 @@ pub(crate) enum Source {
 #[derive(Default)]
 pub(crate) struct Finished {
     pub(crate) failed: Option<Failed>,
+    /// Whether the deadline has ended it early, so that it has neither passed nor failed.
+    pub(crate) is_cancelled: bool,
     pub(crate) counts: Counts,
     /// Number of events and of decisions before the recovery.
     pub(crate) early_events: usize,
     pub(crate) early_decisions: usize,
     pub(crate) decisions: usize,
     pub(crate) witnesses: Witnesses,
-    pub(crate) is_partly_judged: bool,
+    pub(crate) tracking: Tracking,
     pub(crate) measures: Measures,
 }
 
@@ -90,7 +92,7 @@ impl Context {
         Arc::new(Self { catcher, memory_limit, exceeded_limit: OnceLock::new(), test })
     }
 
-    /// Performs runs, and returns those up to the first failure that is not known. None starts after the deadline.
+    /// Performs runs, and returns those up to the first failure that is not known. The deadline cancels the rest.
     pub(crate) fn perform(self: &Arc<Self>, jobs: Vec<Job>, deadline: Option<Instant>) -> Vec<Finished> {
         let mut control = |_| {
             // The size of a message is unknown, so only the memory of the process shows what those in flight take.
@@ -193,9 +195,9 @@ impl Work for Round {
         job: usize,
         _: usize,
         journal: &Arc<Journal>,
-        _: &(dyn Fn() -> bool + Sync),
+        is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<Finished, String> {
-        Ok(run(&self.context, &self.jobs[job], journal))
+        Ok(run(&self.context, &self.jobs[job], journal, is_cancelled))
     }
 
     fn ends_search(&self, run: &Finished) -> bool {
@@ -229,7 +231,7 @@ impl Work for Round {
     }
 }
 
-fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
+fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>, is_cancelled: &dyn Fn() -> bool) -> Finished {
     let on_end = {
         let context = Arc::clone(context);
         let journal = Arc::clone(journal);
@@ -240,7 +242,7 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
         result.unwrap_or_else(|text| Err(Failure::new(FailureKind::Panic, "no panic", text)))
     };
 
-    let mut world = World::new(&context.test, job.setup, journal, &context.exceeded_limit, job.is_told);
+    let mut world = World::new(&context.test, job.setup, journal, &context.exceeded_limit, is_cancelled, job.is_told);
     let mut finished = Finished::default();
     let mut result = catch(&mut || take_events(&mut world, &job.source, &mut finished.measures));
     finished.early_events = journal.trace().events.len();
@@ -253,7 +255,7 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
     finished.decisions = world.cluster.decisions;
     for checker in &world.checkers {
         checker.witness(&mut finished.witnesses);
-        finished.is_partly_judged |= checker.has_lost_track();
+        finished.tracking = finished.tracking.max(checker.tracking());
     }
 
     let mut description = None;
@@ -286,7 +288,10 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>) -> Finished {
         });
     }
 
-    if let Err(failure) = result {
+    finished.is_cancelled = result.as_ref().is_err_and(|failure| failure.kind == FailureKind::Cancelled);
+    if let Err(failure) = result
+        && !finished.is_cancelled
+    {
         let trace = journal.trace().clone();
         finished.failed =
             Some(Failed { failure, trace, early_events: finished.early_events, counts: finished.counts, description });

@@ -105,7 +105,7 @@ impl Search {
     fn run_without_faults(&mut self) -> Result<(), String> {
         let size = self.context.test.measured_size();
         let job = self.job(size, Source::Trace(Vec::new()));
-        let run = self.context.perform_one(job.clone());
+        let run = self.context.perform(vec![job.clone()], self.deadline).pop().unwrap_or_default();
         let Some(failed) = run.failed else { return Ok(()) };
 
         let is_stuck = failed.failure.kind == FailureKind::Liveness && run.decisions == 0;
@@ -124,8 +124,8 @@ impl Search {
 
     fn round(&mut self, jobs: Vec<Job>) -> Result<(), String> {
         let runs = self.context.perform(jobs.clone(), self.deadline);
-        let is_cut_short = runs.len() < jobs.len();
-        for (job, mut run) in jobs.into_iter().zip(runs) {
+        let is_cut_short = runs.len() < jobs.len() || runs.iter().any(|run| run.is_cancelled);
+        for (job, mut run) in jobs.into_iter().zip(runs).filter(|(_, run)| !run.is_cancelled) {
             let Some(failed) = run.failed.take() else {
                 self.tally.add_passed(&job.source, run);
                 continue;

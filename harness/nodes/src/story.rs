@@ -5,7 +5,7 @@ use proofmark_check::text::{all_of, plural};
 use proofmark_engine::internal::page::value_of;
 use proofmark_vocabulary::{Fault, Message, Scene, Value};
 use std::collections::BTreeMap;
-use std::fmt::Debug;
+use std::fmt::{self, Debug, Write as _};
 use std::time::Duration;
 
 pub(crate) struct Story {
@@ -143,8 +143,13 @@ impl Story {
     /// Returns a message that arrives or is lost, and adds it to the scene that has sent it.
     fn draw(&mut self, id: MessageId, content: &dyn Debug) -> Message {
         self.end_timers();
-        let message = Message { from: id.from, to: Some(id.to), text: format!("{content:?}") };
-        self.contents.entry(message.clone()).or_insert_with(|| value_of(&format!("{content:#?}")));
+        let mut prefix = Prefix::default();
+        let is_whole = write!(prefix, "{content:?}").is_ok();
+        let text = if is_whole { prefix.0 } else { prefix.0 + "…" };
+        let message = Message { from: id.from, to: Some(id.to), text };
+        self.contents.entry(message.clone()).or_insert_with(|| {
+            if is_whole { value_of(&format!("{content:#?}")) } else { Value::Text(message.text.clone()) }
+        });
         if let Some(sender) = self.senders.remove(&id) {
             self.entries[sender].scene.sent.push(message.clone());
         }
@@ -180,3 +185,17 @@ impl Story {
         self.elapsed.clear();
     }
 }
+
+/// The start of a text. It ends the formatting of a longer one, so that a large message costs no more than a small one.
+#[derive(Default)]
+struct Prefix(String);
+
+impl fmt::Write for Prefix {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        let end = text.floor_char_boundary(MAX_MESSAGE_BYTES - self.0.len());
+        self.0.push_str(&text[..end]);
+        if end == text.len() { Ok(()) } else { Err(fmt::Error) }
+    }
+}
+
+const MAX_MESSAGE_BYTES: usize = 4_000;

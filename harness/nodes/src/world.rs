@@ -37,6 +37,7 @@ pub(crate) struct World<'a> {
     pub(crate) journal: &'a Journal,
     /// The memory limit, once the process has exceeded it.
     exceeded_limit: &'a OnceLock<u64>,
+    is_cancelled: &'a dyn Fn() -> bool,
     /// The nodes that have crashed. They stay until the run ends, since a destructor may write to the storage.
     pub(crate) crashed: Vec<AnyNode>,
     pub(crate) seed: u64,
@@ -115,6 +116,7 @@ impl<'a> World<'a> {
         setup: Setup,
         journal: &'a Journal,
         exceeded_limit: &'a OnceLock<u64>,
+        is_cancelled: &'a dyn Fn() -> bool,
         is_told: bool,
     ) -> Self {
         let size = setup.servers + test.clients;
@@ -142,6 +144,7 @@ impl<'a> World<'a> {
             time: 0,
             journal,
             exceeded_limit,
+            is_cancelled,
             crashed: Vec::new(),
             hosts: Vec::new(),
             seed: setup.seed,
@@ -327,7 +330,7 @@ impl<'a> World<'a> {
 
     /// Fills the outbox, and judges the node.
     fn take_outputs(&mut self, node: usize) -> Checked {
-        self.check_memory()?;
+        self.check_limits()?;
         (self.test.code.outgoing)(self.cluster.erased(node), &mut self.outbox);
         self.read_deadline(node);
 
@@ -341,7 +344,10 @@ impl<'a> World<'a> {
         result
     }
 
-    fn check_memory(&self) -> Checked {
+    fn check_limits(&self) -> Checked {
+        if (self.is_cancelled)() {
+            return Err(Failure::new(FailureKind::Cancelled, "cancelled", String::new()));
+        }
         let Some(&limit) = self.exceeded_limit.get() else { return Ok(()) };
         let messages = plural(self.links.in_flight, "message", "messages");
         let detail = format!("it reached its `max_memory` of {} in a run with {messages} in flight", bytes(limit));

@@ -4,6 +4,7 @@ mod backup;
 mod catching_up;
 mod commitment;
 mod contract;
+mod defaults;
 pub(crate) mod files;
 mod gaps;
 mod lease;
@@ -11,6 +12,8 @@ mod membership;
 mod mutex;
 mod paxos;
 mod pins;
+#[cfg(target_os = "linux")]
+mod sizes;
 mod staying_down;
 mod verdicts;
 

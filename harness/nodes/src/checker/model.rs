@@ -1,6 +1,6 @@
 //! A Stateright model as a specification.
 
-use super::{Checked, Checker, Cluster, Failure, FailureKind, Purpose, Read, Specification, Witnesses};
+use super::{Checked, Checker, Cluster, Failure, FailureKind, Purpose, Read, Specification, Tracking, Witnesses};
 use stateright::{Expectation, Model, Property};
 use std::fmt::Debug;
 
@@ -19,7 +19,7 @@ where
             states: model.init_states(),
             has_held: vec![false; properties.len()],
             has_been_false: vec![false; properties.len()],
-            has_lost_track: false,
+            tracking: Tracking::Exact,
             has_stepped: false,
             properties,
             model,
@@ -37,8 +37,7 @@ struct ModelChecker<N, M: Model> {
     /// Whether each property has ever held, and whether it has ever been false in all of those states.
     has_held: Vec<bool>,
     has_been_false: Vec<bool>,
-    /// Whether crashes have left too many states to judge the rest of this run.
-    has_lost_track: bool,
+    tracking: Tracking,
     has_stepped: bool,
 }
 
@@ -49,7 +48,7 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         }
         for action in (self.actions)(cluster.node(node)) {
             cluster.story.result(|| format!("node {node} performs {action:?}"));
-            if self.has_lost_track {
+            if self.tracking == Tracking::Lost {
                 continue;
             }
             let next: Vec<_> = self.states.iter().filter_map(|state| self.successor(state, &action)).collect();
@@ -70,10 +69,11 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         let mut first = 0;
         for action in (self.actions)(cluster.node(node)) {
             cluster.story.result(|| format!("node {node} may have performed {action:?}"));
-            self.has_lost_track |= self.states.len() > MAX_STATES;
-            if self.has_lost_track {
+            if self.tracking == Tracking::Lost || self.states.len() > MAX_STATES {
+                self.tracking = Tracking::Lost;
                 return;
             }
+            self.tracking = Tracking::Uncertain;
             let next: Vec<_> = self.states[first..].iter().filter_map(|state| self.successor(state, &action)).collect();
             first = self.states.len();
             self.states.extend(next);
@@ -82,7 +82,7 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
     }
 
     fn check_goal(&mut self, _: &mut Cluster) -> Checked {
-        if self.has_lost_track {
+        if self.tracking == Tracking::Lost {
             return Ok(());
         }
         for (property, has_held) in self.properties.iter().zip(&self.has_held) {
@@ -93,8 +93,8 @@ impl<N: 'static, M: Model<State: Debug, Action: Debug + PartialEq>> Checker for 
         Ok(())
     }
 
-    fn has_lost_track(&self) -> bool {
-        self.has_lost_track
+    fn tracking(&self) -> Tracking {
+        self.tracking
     }
 
     fn witness(&self, witnesses: &mut Witnesses) {

@@ -119,26 +119,6 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     assert!(run_inner("mended", ("PROOFMARK_SEED", "x")).contains("PROOFMARK_SEED is `x`"));
 }
 
-/// The limit is one of the process, so this needs its own.
-#[test]
-#[cfg(target_os = "linux")]
-fn messages_in_flight_count_against_the_memory_limit() {
-    if env::var_os(INNER).is_some() {
-        // The 100,000 messages that a run may have in flight would take 100 GB. The assertion ends it much earlier.
-        let receive = |outbox: &mut Vec<_>, from: usize, message: Vec<u8>| {
-            assert!(proofmark_check::memory::resident() < 2 << 30, "the limit is ignored");
-            outbox.extend([(from, message.clone()), (from, message)]);
-        };
-        let test = Nodes::new(Network::Reliable, |_, ()| vec![(0, vec![7; 1 << 20])], std::mem::take, receive);
-        test.invariant("true", |_| true).max_memory(300 << 20).known_failure("incomplete").assert_ok();
-        return;
-    }
-
-    let output = run_inner("large messages", ("PROOFMARK_SEED", "0"));
-    assert!(output.contains("The `Nodes` test is incomplete: it reached its `max_memory` of "), "{output}");
-    assert!(output.contains("messages in flight") && !output.contains("saved as"), "{output}");
-}
-
 fn printing(bug: Option<Bug>) -> Nodes<Node, Disk> {
     log(bug).invariant("prints", |_| {
         println!("{STEP}");

@@ -47,6 +47,16 @@ fn a_removed_member_may_be_switched_off() {
     is_vacuous(handover(Network::Datagrams, false).may_stay_down(|_, _| false).pin_file(file), "`may_stay_down`");
 }
 
+#[test]
+fn a_removed_member_may_be_the_only_one_that_crashes() {
+    let test = |passes_news_on| {
+        let test = handover(Network::Datagrams, passes_news_on).tolerated_failures(|_| 1);
+        test.may_crash(|nodes, id| id == 0 && is_retired(&nodes[1..], id))
+    };
+    violates(test(false), "progress");
+    passes(test(true));
+}
+
 /// Node 1 may crash while it is a backup, and then become the owner.
 #[test]
 fn a_node_returns_if_it_may_no_longer_stay_down() {

@@ -37,6 +37,12 @@ fn a_run_that_cannot_be_judged_is_incomplete() {
 }
 
 #[test]
+fn the_time_limit_ends_a_run_that_would_take_an_hour() {
+    let slow = sending(|_| Vec::new()).tick(10_000, |_| thread::sleep(Duration::from_millis(2)));
+    is_incomplete(slow.eventually("false", |_| false).time_limit(Duration::from_millis(1)), "`time_limit`");
+}
+
+#[test]
 fn options_that_contradict_each_other_are_refused() {
     fails_with(log(None).sizes([]), "`sizes` needs");
     fails_with(log(None).sizes([10]).clients(2), "`sizes` needs");
