@@ -31,16 +31,29 @@ fn the_report_of_large_messages_is_small() {
 
 #[test]
 fn messages_in_flight_count_against_the_memory_limit() {
-    with_memory_cap(2 << 30, || {
-        // The 100,000 messages that a run may have in flight would take 100 GB.
-        let receive = |outbox: &mut Vec<_>, from: usize, message: Vec<u8>| {
-            outbox.extend([(from, message.clone()), (from, message)]);
-        };
-        let test = Nodes::new(Network::Reliable, |_, ()| vec![(0, vec![7; 1 << 20])], take, receive);
-        let test = test.invariant("true", |_| true).threads(2).max_memory(300 << 20).known_failure("incomplete");
-        let report = fails_with(test, "The `Nodes` test is incomplete: it reached its `max_memory` of ");
-        assert!(report.contains("messages in flight") && !report.contains("saved as"), "{report}");
-    });
+    with_memory_cap(2 << 30, || reaches_memory_limit(flood().max_memory(300 << 20)));
+}
+
+/// The default follows from the limit on the address space.
+#[test]
+fn messages_in_flight_count_against_the_default_memory_limit() {
+    with_memory_cap(2 << 30, || reaches_memory_limit(flood()));
+}
+
+#[track_caller]
+fn reaches_memory_limit<N, S>(test: Nodes<N, S>) {
+    let start = "The `Nodes` test is incomplete: it reached its `max_memory` of ";
+    let report = fails_with(test.known_failure("incomplete"), start);
+    assert!(report.contains("messages in flight") && !report.contains("saved as"), "{report}");
+}
+
+/// Returns nodes that answer each message with two. The 100,000 that a run may have in flight would take 100 GB.
+fn flood() -> Nodes<Vec<(usize, Vec<u8>)>, ()> {
+    let receive = |outbox: &mut Vec<_>, from: usize, message: Vec<u8>| {
+        outbox.extend([(from, message.clone()), (from, message)]);
+    };
+    let test = Nodes::new(Network::Reliable, |_, ()| vec![(0, vec![7; 1 << 20])], take, receive);
+    test.invariant("true", |_| true).threads(2)
 }
 
 struct Replica {
@@ -91,7 +104,7 @@ fn with_memory_cap(cap: u64, test: fn()) {
     }
 
     let mut command = Command::new("sh");
-    command.args(["-c", r#"ulimit -v 4000000 && exec "$0" "$@""#]).arg(env::current_exe().unwrap());
+    command.args(["-c", r#"ulimit -v 2500000 && exec "$0" "$@""#]).arg(env::current_exe().unwrap());
     let output = command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(output.status.success() && text.contains("1 passed"), "{text}");
