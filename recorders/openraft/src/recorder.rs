@@ -168,12 +168,13 @@ impl Recorder {
         known.writes
     }
 
-    /// The node deletes all entries behind an index. Returns the number of the write.
-    pub(crate) fn truncates(&self, last: u64) -> u64 {
+    /// The node deletes all entries behind an index. openraft does not require a sync of this, so it counts as durable
+    /// only with a later write.
+    pub(crate) fn truncates(&self, last: u64) {
         let mut known = self.started();
         known.truncate(last);
         let state = known.end();
-        self.store(&mut known, state)
+        self.store(&mut known, state);
     }
 
     /// The node replaces its state machine by a snapshot, whose last entry this is. Returns the number of the write.

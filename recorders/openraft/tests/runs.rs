@@ -1,6 +1,8 @@
 //! Runs of the correct samples.
 
 use proofmark_openraft::{Counts, Finding, Registers, Run, Simulation, on_all_processors, wrong_answer};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Returns what is wrong with a run, if anything is.
 fn fault(run: &Run) -> Option<Finding> {
@@ -34,6 +36,37 @@ fn repeats(run: impl Fn(u64) -> Run) {
     }
 }
 
+/// Asserts that a node may restart without its latest truncation, for which openraft requires no sync.
+fn may_lose_a_truncation(run: impl Fn(u64) -> Run) {
+    let trace = (0..20).find_map(|seed| losing_a_truncation(&run(seed).trace)).expect("some run truncates a log");
+    assert_eq!(Finding::of_trace(&trace), None);
+}
+
+/// Returns a trace up to the first write after a truncation. Instead of that write, the node restarts with its old log.
+fn losing_a_truncation(trace: &str) -> Option<String> {
+    // The end of each node's log, and for a node whose latest write is a truncation the end before it.
+    let (mut ends, mut truncated) = (BTreeMap::<u64, Value>::new(), BTreeMap::new());
+    for (number, line) in trace.lines().enumerate() {
+        let event: Value = serde_json::from_str(line).unwrap();
+        let (node, state) = (event["node"].as_u64().unwrap(), &event["state"]);
+        if event["action"] != "Store" && event["action"] != "Start" {
+            continue;
+        }
+        if let Some(end) = truncated.remove(&node) {
+            let restart = json!({ "node": node, "action": "Start", "state": end });
+            return Some(format!("{}\n{restart}\n", trace.lines().take(number).collect::<Vec<_>>().join("\n")));
+        }
+        let Some(last) = state["last_log_index"].as_u64() else { continue };
+        let end = json!({ "last_log_index": last, "last_log_term": state["last_log_term"] });
+        let longer = ends.insert(node, end).filter(|before| before["last_log_index"].as_u64() > Some(last));
+        // A start and a snapshot also show the commit index.
+        if let Some(longer) = longer.filter(|_| state["commit_index"].is_null()) {
+            truncated.insert(node, longer);
+        }
+    }
+    None
+}
+
 #[cfg(feature = "v0_9")]
 mod v0_9 {
     use super::*;
@@ -52,6 +85,11 @@ mod v0_9 {
     #[test]
     fn a_seed_decides_the_whole_run() {
         repeats(run);
+    }
+
+    #[test]
+    fn a_crash_may_undo_a_truncation() {
+        may_lose_a_truncation(run);
     }
 }
 
@@ -77,5 +115,10 @@ mod v0_10 {
     #[test]
     fn a_seed_decides_the_whole_run() {
         repeats(run);
+    }
+
+    #[test]
+    fn a_crash_may_undo_a_truncation() {
+        may_lose_a_truncation(run);
     }
 }

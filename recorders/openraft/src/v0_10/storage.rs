@@ -81,8 +81,8 @@ impl<C: Majorities, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> {
 
     async fn truncate_after(&mut self, kept: Option<LogIdOf<C>>) -> Result<(), io::Error> {
         self.recorder.lives().await;
-        let write = self.recorder.truncates(kept.as_ref().map_or(0, |id| id.index + 1));
-        self.recorder.syncs(write, self.inner.truncate_after(kept)).await
+        self.recorder.truncates(kept.as_ref().map_or(0, |id| id.index + 1));
+        self.inner.truncate_after(kept).await
     }
 
     async fn purge(&mut self, id: LogIdOf<C>) -> Result<(), io::Error> {

@@ -91,8 +91,8 @@ impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftStorage<C> for Storage<S> {
 
     async fn delete_conflict_logs_since(&mut self, since: LogId<C::NodeId>) -> Result<(), Failure<C>> {
         self.recorder.lives().await;
-        let write = self.recorder.truncates(since.index);
-        self.recorder.syncs(write, self.inner.delete_conflict_logs_since(since)).await
+        self.recorder.truncates(since.index);
+        self.inner.delete_conflict_logs_since(since).await
     }
 
     async fn purge_logs_upto(&mut self, id: LogId<C::NodeId>) -> Result<(), Failure<C>> {

@@ -96,8 +96,8 @@ impl<C: RaftTypeConfig, S: RaftLogStorage<C>> RaftLogStorage<C> for LogStore<S> 
 
     async fn truncate(&mut self, since: LogId<C::NodeId>) -> Result<(), Failure<C>> {
         self.recorder.lives().await;
-        let write = self.recorder.truncates(since.index);
-        self.recorder.syncs(write, self.inner.truncate(since)).await
+        self.recorder.truncates(since.index);
+        self.inner.truncate(since).await
     }
 
     async fn purge(&mut self, id: LogId<C::NodeId>) -> Result<(), Failure<C>> {
