@@ -30,5 +30,7 @@ impl Store for Disks {
 
 #[test]
 fn the_storage_withstands_faults() {
-    Simulation::new().seeds(10).assert_store(Disks::default, &Config::default(), "raft.jsonl");
+    // This storage is in memory, and has no syncs that could be missing.
+    let simulation = Simulation::new().seeds(10).accept(["no-power-loss"]);
+    simulation.assert_store(Disks::default, &Config::default(), "raft.jsonl");
 }

@@ -60,6 +60,7 @@ impl FileStore {
     }
 
     /// Saves everything. The rename is atomic, so a crash leaves the old state or the new one.
+    /// `synced` tells a simulation what a power loss must keep.
     pub fn save(&self) -> Result<()> {
         let mut bytes = self.snapshot.write_length_delimited_to_bytes()?;
         bytes.extend(self.initial_state()?.hard_state.write_length_delimited_to_bytes()?);
@@ -69,8 +70,10 @@ impl FileStore {
         let mut file = File::create(self.directory.join("state.new"))?;
         file.write_all(&bytes)?;
         file.sync_all()?;
+        proofmark_raft_rs::synced(self.directory.join("state.new"))?;
         fs::rename(self.directory.join("state.new"), self.directory.join("state"))?;
-        Ok(File::open(&self.directory)?.sync_all()?)
+        File::open(&self.directory)?.sync_all()?;
+        Ok(proofmark_raft_rs::synced(&self.directory)?)
     }
 
     fn entries_after(&self, snapshot: &Snapshot) -> Result<Vec<Entry>> {

@@ -2,6 +2,7 @@
 //!
 //! This crate is internal to proofmark: do not depend on it directly.
 
+mod directory;
 mod finding;
 mod machine;
 mod object;
@@ -13,6 +14,7 @@ mod seeds;
 pub mod sim;
 mod trace;
 
+pub use directory::synced;
 pub use finding::Finding;
 pub use machine::Machine;
 pub use object::{Operation, wrong_answer};

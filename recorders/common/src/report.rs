@@ -4,6 +4,7 @@ use crate::Finding;
 use crate::finding::NO_STEP;
 use proofmark_conform::alignment::{AlignedEvent, AlignmentVerdict};
 use proofmark_conform::external_trace::{Input, TraceResult, Traces, VERSION};
+use proofmark_conform::gaps::{self, Accepted};
 use proofmark_conform::outcome::{ConformVerdict, FoundDivergence};
 use proofmark_export::write_trace_page;
 use proofmark_mapping_raft_traces::RaftTraces;
@@ -11,8 +12,9 @@ use std::fs;
 use std::path::Path;
 
 /// Returns the report for a trace that is not valid, or for a run with another finding. Writes the trace to `file`, and
-/// its page next to it. A broken rule takes precedence over the finding, which is often its consequence.
-pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Option<String> {
+/// its page next to it. A broken rule takes precedence over the finding, which is often its consequence, and both over
+/// the gaps of the trace.
+pub(crate) fn report(trace: &str, finding: Option<&Finding>, accepted: &Accepted, file: &Path) -> Option<String> {
     let name = file.display().to_string();
     let text = format!("{{\"trace\":{VERSION},\"model\":\"raft\"}}\n{trace}");
     let mut followed = match (RaftTraces.judge(&[Input::text(&name, &text)]), finding) {
@@ -25,7 +27,7 @@ pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Opt
     };
     match (followed.found.verdict, finding) {
         (ConformVerdict::Ok | ConformVerdict::Vacuous, Some(finding)) => end_with(&mut followed, finding),
-        (ConformVerdict::Ok, None) => return None,
+        (ConformVerdict::Ok, None) => return refuse_gaps(&followed, accepted),
         (ConformVerdict::Vacuous, None) => return Some(format!("vacuous: {NO_STEP}")),
         _ => {}
     }
@@ -47,6 +49,16 @@ pub(crate) fn report(trace: &str, finding: Option<&Finding>, file: &Path) -> Opt
     };
     let [event, why] = [&found.event, &found.explanation].map(|text| text.as_deref().unwrap_or_default());
     Some(format!("{}: {why}\n  {event}\nThe events before it:\n  {before}\n{kept}", found.evidence))
+}
+
+/// Returns the report for a valid trace whose gaps are not all accepted.
+fn refuse_gaps(followed: &TraceResult, accepted: &Accepted) -> Option<String> {
+    let mut gaps = gaps::trace::of(followed);
+    if followed.missing.iter().any(|variable| variable == "digest") {
+        let reason = "the check assumed that the state machines agree, since no applied entry is recorded";
+        gaps.push(gaps::trace::ASSUMPTION.gap_of("digests", reason));
+    }
+    accepted.check(&gaps).err().map(|refusal| format!("{}: {}", refusal.verdict.name(), refusal.text))
 }
 
 /// Adds a finding to a valid trace as its last event, so that the report and the page show it like a broken rule.
@@ -84,7 +96,13 @@ mod tests {
         fs::create_dir_all(&directory).unwrap();
         let file = directory.join("raft.jsonl");
         let trace = &format!("{start}{}\n", r#"{"node":"a","state":{"role":"candidate","current_term":1}}"#);
-        let report_of = |has_settled| report(trace, Finding::of_run(trace, None, has_settled, "1 s").as_ref(), &file);
+        let refusal = report(trace, None, &Accepted::default(), &file).unwrap();
+        assert!(refusal.ends_with(r#"`.accept(["assumption:syncs", "assumption:digests"])`."#), "{refusal}");
+
+        let mut accepted = Accepted::default();
+        accepted.extend(["assumption"]);
+        let finding = |has_settled| Finding::of_run(trace, None, has_settled, "1 s");
+        let report_of = |has_settled| report(trace, finding(has_settled).as_ref(), &accepted, &file);
         assert_eq!(report_of(true), None);
         assert!(!file.exists());
 

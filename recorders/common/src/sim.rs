@@ -1,14 +1,17 @@
 //! The shared part of the simulators. A run is a function of a [`Plan`].
 //!
-//! [`plan_of`] gives the plan of a seed, a [`Schedule`] tells a running cluster what the plan does to it, and a
-//! [`Campaign`] runs many plans, and shrinks and saves the first that fails.
+//! A [`Campaign`] gives the plan of a seed, runs many plans, and shrinks and saves the first that fails. A [`Schedule`]
+//! tells a running cluster what the plan does to it.
 
 mod campaign;
+mod gaps;
 mod plans;
 mod schedule;
 
-pub use campaign::{Campaign, Outcome};
-pub use plans::{Timing, plan_of};
+pub use crate::directory::{Directory, ignoring_syncs};
+pub use campaign::{Campaign, Outcome, requested_seeds};
+pub use gaps::{Coverage, KINDS};
+pub use plans::{LEADER_REMOVAL, Timing};
 pub use proofmark_scenario::{Plan, Rng};
 pub use schedule::{Purpose, Schedule, Transit};
 

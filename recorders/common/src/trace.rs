@@ -2,6 +2,7 @@
 
 use crate::report::report;
 use proofmark_conform::external_trace::{FileError, Input, Traces};
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::outcome::Conformance;
 use proofmark_mapping_raft_traces::RaftTraces;
 use serde::Serialize;
@@ -15,7 +16,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// Nodes of one program can share a trace. Nodes on several machines write one each, and `proofmark trace raft` takes
 /// all of them.
 #[derive(Clone)]
-pub struct Trace(Arc<Mutex<Sink>>);
+pub struct Trace {
+    sink: Arc<Mutex<Sink>>,
+    accepted: Accepted,
+}
 
 struct Sink {
     target: Target,
@@ -71,7 +75,7 @@ impl Trace {
     }
 
     fn of(target: Target) -> Self {
-        Self(Arc::new(Mutex::new(Sink { target, failed: None })))
+        Self { sink: Arc::new(Mutex::new(Sink { target, failed: None })), accepted: Accepted::default() }
     }
 
     /// Returns the text of a trace in memory. That of any other is empty.
@@ -105,6 +109,14 @@ impl Trace {
         check(&self.text())
     }
 
+    /// Lets [`assert_valid`](Self::assert_valid) accept gaps, by the names that it prints, such as `assumption:syncs`.
+    /// A gap is a rule that the recorded events cannot check. A name that matches none is ignored.
+    #[must_use]
+    pub fn accept<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.accepted.extend(names);
+        self
+    }
+
     /// Fails a test unless a trace in memory keeps the rules of Raft. The message has the rule, the event that breaks
     /// it and the events before.
     ///
@@ -112,10 +124,10 @@ impl Trace {
     /// beside the state of the rules. Any browser opens it.
     ///
     /// # Panics
-    /// Unless the trace is valid.
+    /// Unless the trace is valid, and all its gaps are [accepted](Self::accept).
     #[track_caller]
     pub fn assert_valid(&self, file: impl AsRef<Path>) {
-        if let Some(report) = report(&self.text(), None, file.as_ref()) {
+        if let Some(report) = report(&self.text(), None, &self.accepted, file.as_ref()) {
             panic!("{report}");
         }
     }
@@ -135,7 +147,7 @@ impl Trace {
 
     fn sink(&self) -> MutexGuard<'_, Sink> {
         // A line is written completely or not at all, whoever panics.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sink.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

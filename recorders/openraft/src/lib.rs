@@ -17,7 +17,7 @@ mod wrapped;
 pub use faults::{Faults, Rates};
 pub use proofmark_conform::sim::SimRng;
 pub use proofmark_raft_runs::{
-    Finding, Operation, REGISTERS, Registers, Trace, check, on_all_processors, wrong_answer,
+    Finding, Operation, REGISTERS, Registers, Trace, check, on_all_processors, synced, wrong_answer,
 };
 pub use recorder::Recorder;
 pub use sim::{Counts, Peers, Run, Simulation, StoreRun};

@@ -15,7 +15,7 @@ use crate::recorder::Recorder;
 use cluster::Cluster;
 use process::lock;
 use proofmark_conform::sim::SimRng;
-use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing, plan_of};
+use proofmark_raft_runs::sim::{Campaign, LEADER_REMOVAL, Outcome, Plan, Schedule, Timing};
 use proofmark_raft_runs::{Finding, Trace};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -164,17 +164,44 @@ impl Simulation {
         self
     }
 
+    /// Excludes faults by their names: `crash`, `crash-in-call`, `partition`, `one-way-partition`, `loss`,
+    /// `duplication`, `delay`, `slow-disk` and, with openraft 0.10, `leader-removal`. Pinned plans keep their faults.
+    ///
+    /// # Panics
+    /// If a name is unknown.
+    #[must_use]
+    #[track_caller]
+    pub fn without<'a>(mut self, faults: impl IntoIterator<Item = &'a str>) -> Self {
+        self.campaign.exclude(faults, &[LEADER_REMOVAL]);
+        self
+    }
+
+    /// Accepts gaps by the names that a failed test prints, such as `no-power-loss`. A gap is a promise of the test
+    /// that its runs have not checked. A name that matches none is ignored.
+    #[must_use]
+    pub fn accept<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.campaign.accept(names);
+        self
+    }
+
     /// Sets the time with faults, for a greatest election timeout of 300 ms. It grows with that timeout.
     #[must_use]
     pub const fn faulty(self, faulty: Duration) -> Self {
         Self { faulty, ..self }
     }
 
-    /// Lets a leader remove itself from the members. openraft 0.9 does not withstand this
-    /// (`docs/reference/defects.md`).
+    /// Lets a leader remove itself from the members in each run. openraft 0.9 does not withstand this
+    /// (`docs/reference/defects.md`). With 0.10, half of the seeds do it by default.
     #[must_use]
     pub const fn removes_leaders(self) -> Self {
         Self { removes_leaders: true, ..self }
+    }
+
+    /// Adds the faults that only openraft 0.10 withstands.
+    #[cfg(feature = "v0_10")]
+    pub(crate) const fn for_0_10(mut self) -> Self {
+        self.campaign.removes_leaders = true;
+        self
     }
 
     pub(crate) fn drive(&self, driver: impl Driver, seed: u64) -> Run {
@@ -196,7 +223,7 @@ impl Simulation {
         let trace = Trace::in_memory();
         let schedule = Schedule::new(plan, times.election_max);
         let (hosts, work) = Hosts::new(schedule.clone(), times);
-        let cluster = Cluster::new(driver(hosts.clone()), schedule, self, times, Some(hosts.clone()), &trace);
+        let cluster = Cluster::new(driver(hosts.clone()), schedule.clone(), self, times, Some(hosts.clone()), &trace);
         let run = cluster.run(plan.duration_ms, self.fails_over);
         let run = hosts.block_on(&runtime(), work, run);
         let (trace, failure) = (trace.text(), hosts.failure());
@@ -208,19 +235,27 @@ impl Simulation {
             None if trace.is_empty() => None,
             None => Finding::of_trace(&trace),
         };
-        StoreRun { trace, finding: finding.or(failure), counts: hosts.counts(run.map(|run| run.counts)) }
+        let counts = hosts.counts(run.map(|run| run.counts));
+        StoreRun { trace, finding: finding.or(failure), counts, coverage: schedule.coverage() }
     }
 
     #[track_caller]
-    pub(crate) fn assert_runs(&self, times: Times, file: &Path, run: impl Fn(&Plan) -> StoreRun + Sync) {
+    pub(crate) fn assert_runs(
+        &self,
+        times: Times,
+        loses_unsynced: bool,
+        file: &Path,
+        run: impl Fn(&Plan) -> StoreRun + Sync,
+    ) {
         self.campaign.assert_ok(self.timing(times), file, &|plan| {
-            let StoreRun { trace, finding, counts } = run(plan);
-            Outcome { trace, finding, crashes_in_calls: counts.crashes_in_calls }
+            let StoreRun { trace, finding, mut coverage, .. } = run(plan);
+            coverage.can_lose_unsynced |= loses_unsynced;
+            Outcome { trace, finding, coverage }
         });
     }
 
     pub(crate) fn plan(&self, times: Times, seed: u64) -> Plan {
-        plan_of(seed, self.timing(times))
+        self.campaign.plan(seed, self.timing(times))
     }
 
     fn timing(&self, times: Times) -> Timing {

@@ -5,7 +5,7 @@ mod disk;
 mod processes;
 mod storage;
 
-use disk::{Contents, Disk};
+use disk::{Batch, Contents, Disk, Syncs};
 use proofmark_openraft::v0_9::Store;
 use proofmark_openraft::v0_9::openraft::Config;
 use proofmark_openraft::{Counts, Finding, Simulation, StoreRun, on_all_processors};
@@ -22,7 +22,7 @@ use storage::{Bug, Storage, Types};
 enum Medium {
     Slow,
     Threads,
-    Files,
+    Files(Syncs),
     /// `open` fails.
     Missing,
 }
@@ -48,7 +48,7 @@ impl Stores {
                 self.threads.lock().unwrap().insert(id, thread);
                 disk
             }
-            Medium::Files => Disk::in_directory(directory)?,
+            Medium::Files(syncs) => Disk::in_directory(directory, syncs)?,
             Medium::Missing => return Err("there is no disk".into()),
         };
         Ok(Storage::new(disk, self.bug))
@@ -128,7 +128,25 @@ fn writes_in_a_thread_raise_no_alarm() {
 
 #[test]
 fn writes_to_files_raise_no_alarm() {
-    raises_no_alarm(Medium::Files);
+    // openraft requires no sync of a truncation.
+    raises_no_alarm(Medium::Files(|batch| batch.iter().any(|(_, value)| value.is_some())));
+}
+
+#[test]
+fn a_failure_is_found_in_files_whose_entries_are_not_synced() {
+    let directory = tempfile::tempdir().unwrap();
+    let syncs = |batch: &Batch| batch.iter().any(|(key, _)| key[0] != 0);
+    let report = report_of(Simulation::new().shrinking(false), Medium::Files(syncs), None, &directory.path().join("t"));
+    assert!(report.starts_with("last_log_") && report.contains("`synced` had not reported"), "{report}");
+}
+
+#[test]
+fn a_failure_is_reported_for_files_that_are_never_synced_but_not_for_their_twin() {
+    let directory = tempfile::tempdir().unwrap();
+    let (simulation, file) = (Simulation::new().seeds(1), directory.path().join("raft.jsonl"));
+    let report = report_of(simulation, Medium::Files(|_| false), None, &file);
+    assert!(report.starts_with("incomplete: ") && report.ends_with(r#"`.accept(["no-power-loss"])`."#), "{report}");
+    simulation.assert_store(|| Stores::new(Medium::Files(|_| true), None), &Config::default(), file);
 }
 
 #[test]
@@ -172,7 +190,7 @@ fn is_found(medium: Medium, bug: Bug, evidence: &str) {
 fn an_installation_that_is_not_atomic_is_found() {
     is_found(Medium::Slow, Bug::InstallsInTwoWrites, "state-machine-safety");
     is_found(Medium::Threads, Bug::InstallsInTwoWrites, "state-machine-safety");
-    is_found(Medium::Files, Bug::InstallsInTwoWrites, "state-machine-safety");
+    is_found(Medium::Files(|_| true), Bug::InstallsInTwoWrites, "state-machine-safety");
 }
 
 #[test]
@@ -215,7 +233,7 @@ fn a_failure_is_shrunk_and_saved_and_its_plan_replays() {
     let plan =
         fs::read_to_string(report.split_once("PROOFMARK_PLAN='").unwrap().1.split_once('\'').unwrap().0).unwrap();
     assert_eq!(plan.matches("kind").count(), 1, "{report}");
-    let pinned = Simulation::new().seeds(0).pin(&plan).pin_seeds(4);
+    let pinned = Simulation::new().seeds(0).pin(&plan).pin_seeds(4).accept(["no-power-loss"]);
     let replay = report_of(pinned, Medium::Slow, Some(Bug::VoteIsNotRead), &replayed);
     assert_eq!(replay.lines().next(), report.lines().next());
     assert!(fs::read(shrunk).unwrap() == fs::read(&replayed).unwrap(), "the plan gives another run");

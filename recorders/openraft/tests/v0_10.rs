@@ -35,7 +35,7 @@ fn each_bug_is_named_by_its_evidence() {
 fn a_store_that_syncs_late_raises_no_alarm() {
     for enable_pre_vote in [Some(false), Some(true)] {
         let (config, directory) = (Config { enable_pre_vote, ..Config::default() }, tempfile::tempdir().unwrap());
-        let simulation = Simulation::new().seeds(crate::seeds(20));
+        let simulation = Simulation::new().seeds(20);
         simulation.assert_store_0_10(Sample::default, &config, directory.path().join("raft.jsonl"));
         let run = |seed| simulation.run_store_0_10(Sample::default(), &config, seed).trace;
         assert!((0..3).all(|seed| run(seed) == run(seed)));

@@ -11,7 +11,7 @@ mod recorder;
 mod store;
 mod trace;
 
-pub use proofmark_raft_runs::{Trace, check, on_all_processors};
+pub use proofmark_raft_runs::{Trace, check, on_all_processors, synced};
 pub use raft;
 pub use recorded_raft::RecordedRaft;
 pub use recorder::Recorder;

@@ -15,7 +15,7 @@ pub(crate) use crash_points::CrashPoints;
 use crate::parts::{Machine, System};
 use crate::store::{Store, StoreContext, StoreResult};
 use cluster::Cluster;
-use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing, plan_of};
+use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing};
 use proofmark_raft_runs::{Registers, Trace};
 use raft::Config;
 use std::hash::Hash;
@@ -128,6 +128,26 @@ impl Simulation {
         self
     }
 
+    /// Excludes faults by their names: `crash`, `crash-in-call`, `partition`, `one-way-partition`, `loss`,
+    /// `duplication`, `delay` and `slow-disk`. Pinned plans keep their faults.
+    ///
+    /// # Panics
+    /// If a name is unknown.
+    #[must_use]
+    #[track_caller]
+    pub fn without<'a>(mut self, faults: impl IntoIterator<Item = &'a str>) -> Self {
+        self.campaign.exclude(faults, &[]);
+        self
+    }
+
+    /// Accepts gaps by the names that a failed test prints, such as `no-power-loss`. A gap is a promise of the test
+    /// that its runs have not checked. A name that matches none is ignored.
+    #[must_use]
+    pub fn accept<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.campaign.accept(names);
+        self
+    }
+
     /// Sets the number of ticks with faults.
     #[must_use]
     pub const fn ticks(self, ticks: u64) -> Self {
@@ -162,7 +182,8 @@ impl Simulation {
     /// They replace the usual runs only in a test that `--exact` names. In any other, they can only add runs.
     ///
     /// # Panics
-    /// If a run fails, or raft-rs refuses the configuration.
+    /// If a run fails, the test has a gap that it has not [accepted](Self::accept), or raft-rs refuses the
+    /// configuration.
     #[track_caller]
     pub fn assert_store<S: Store>(
         &self,
@@ -171,14 +192,19 @@ impl Simulation {
         file: impl AsRef<Path>,
     ) {
         validate(config);
-        let simulator = |plan: &Plan| self.run_store_plan(&open, config, plan).judge(Registers::default());
+        let simulator = |plan: &Plan| {
+            let crash_points = self.crash_points(plan);
+            let run = self.run_store_plan(&open, config, plan, &crash_points);
+            run.judge(Registers::default(), crash_points.schedule(), S::LOSES_UNSYNCED_WRITES)
+        };
         self.campaign.assert_ok(self.timing(), file.as_ref(), &simulator);
     }
 
     /// Does the same as [`Simulation::assert_store`] for a storage, a transport and a state machine of the user's.
     ///
     /// # Panics
-    /// If a run fails, or raft-rs refuses the configuration.
+    /// If a run fails, the test has a gap that it has not [accepted](Self::accept), or raft-rs refuses the
+    /// configuration.
     #[track_caller]
     pub fn assert_system<S>(&self, system: &S, config: &Config, file: impl AsRef<Path>)
     where
@@ -186,14 +212,17 @@ impl Simulation {
     {
         validate(config);
         let simulator = |plan: &Plan| {
-            self.run_plan(system, Some(config), plan, &self.crash_points(plan)).judge(system.machine(VOTERS[0]))
+            let crash_points = self.crash_points(plan);
+            let run = self.run_plan(system, Some(config), plan, &crash_points);
+            // Each `Disk` must lose its unsynced writes.
+            run.judge(system.machine(VOTERS[0]), crash_points.schedule(), true)
         };
         self.campaign.assert_ok(self.timing(), file.as_ref(), &simulator);
     }
 
     /// Runs a system with a `Config` that the seed chooses. The same seed gives the same run.
     pub fn run<S: System>(&self, system: &S, seed: u64) -> Run {
-        let plan = plan_of(seed, self.timing());
+        let plan = self.campaign.plan(seed, self.timing());
         self.run_plan(system, None, &plan, &self.crash_points(&plan))
     }
 
@@ -208,7 +237,8 @@ impl Simulation {
         seed: u64,
     ) -> Run {
         validate(config);
-        self.run_store_plan(&open, config, &plan_of(seed, self.timing()))
+        let plan = self.campaign.plan(seed, self.timing());
+        self.run_store_plan(&open, config, &plan, &self.crash_points(&plan))
     }
 
     const fn timing(&self) -> Timing {
@@ -223,9 +253,14 @@ impl Simulation {
         CrashPoints::new(Schedule::new(plan, self.timing().timeout_ms))
     }
 
-    fn run_store_plan<S: Store>(&self, open: Open<'_, S>, config: &Config, plan: &Plan) -> Run {
-        let crash_points = self.crash_points(plan);
-        self.run_plan(&StoreSystem::new(open, plan.seed, crash_points.clone()), Some(config), plan, &crash_points)
+    fn run_store_plan<S: Store>(
+        &self,
+        open: Open<'_, S>,
+        config: &Config,
+        plan: &Plan,
+        crash_points: &CrashPoints,
+    ) -> Run {
+        self.run_plan(&StoreSystem::new(open, plan.seed, crash_points.clone()), Some(config), plan, crash_points)
     }
 
     fn run_plan<S: System>(&self, system: &S, config: Option<&Config>, plan: &Plan, crash_points: &CrashPoints) -> Run {
@@ -264,9 +299,11 @@ impl Run {
     }
 
     /// Returns the trace, and the first finding, which may also be a wrong answer to a client.
-    fn judge(self, initial: impl Machine + Clone + Eq + Hash) -> Outcome {
+    fn judge(self, initial: impl Machine + Clone + Eq + Hash, schedule: &Schedule, loses_unsynced: bool) -> Outcome {
         let finding = self.finding().or_else(|| wrong_answer(initial, &self.history));
-        Outcome { trace: self.trace, finding, crashes_in_calls: self.counts.interrupted_writes }
+        let mut coverage = schedule.coverage();
+        coverage.can_lose_unsynced |= loses_unsynced;
+        Outcome { trace: self.trace, finding, coverage }
     }
 }
 

@@ -1,13 +1,13 @@
 //! The interface between a user's store and the simulation.
 
 use crate::sim::CrashPoints;
+use proofmark_raft_runs::sim::Directory;
 use raft::Storage;
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use std::error::Error;
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
-use tempfile::TempDir;
 
 /// The result of a store's call. Any error fails the run, except that of [`StoreContext::crash_point`].
 pub type StoreResult<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
@@ -23,6 +23,10 @@ pub type StoreResult<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 /// [`Storage::snapshot`] must return the latest snapshot that was installed or saved, with its data.
 /// [`Storage::initial_state`] must return the members of that snapshot.
 pub trait Store: Storage + Sized {
+    /// Whether [`crash`](Self::crash) discards the writes that were not synced. A store in files can instead report
+    /// its syncs with [`synced`](crate::synced). With neither, a test has the gap `no-power-loss`.
+    const LOSES_UNSYNCED_WRITES: bool = false;
+
     /// Replaces the whole log by a leader's snapshot, and raises the stored commit index to the snapshot's index. A
     /// crash must keep all of this or none.
     ///
@@ -60,8 +64,8 @@ pub trait Store: Storage + Sized {
     /// Stops the store as a crash would.
     ///
     /// A store in memory returns what survives. A store in files returns `None`, and the simulation opens it again.
-    /// The default only drops the store, which is like the crash of a process. To simulate a power loss, discard the
-    /// unsynced writes here.
+    /// The default only drops the store. If yours has threads, wait for them here. Afterwards, the simulation may
+    /// discard the changes to files that [`synced`](crate::synced) has not reported.
     fn crash(self) -> Option<Self> {
         None
     }
@@ -71,7 +75,7 @@ pub trait Store: Storage + Sized {
 #[derive(Clone)]
 pub struct StoreContext {
     id: u64,
-    directory: Arc<OnceLock<TempDir>>,
+    directory: Arc<OnceLock<Directory>>,
     crash_points: CrashPoints,
 }
 
@@ -90,7 +94,7 @@ impl StoreContext {
     /// # Panics
     /// If the directory cannot be created.
     pub fn directory(&self) -> &Path {
-        let create = || TempDir::with_prefix("proofmark-").expect("a temporary directory can be created");
+        let create = || Directory::new(self.crash_points.schedule()).expect("a temporary directory can be created");
         self.directory.get_or_init(create).path()
     }
 
@@ -102,6 +106,13 @@ impl StoreContext {
     /// If the node crashes here. Return from the call without writing anything else.
     pub fn crash_point(&self) -> io::Result<()> {
         if self.crash_points.crashes_here() { Err(io::Error::other("simulated crash")) } else { Ok(()) }
+    }
+
+    /// Applies a crash to the node's directory, if it has one.
+    pub(crate) fn crash_directory(&self, keeps_unsynced: bool) {
+        if let Some(Err(error)) = self.directory.get().map(|directory| directory.crash(keeps_unsynced)) {
+            panic!("the simulation cannot rebuild the directory of node {}: {error}", self.id);
+        }
     }
 
     pub(crate) fn has_crashed(&self) -> bool {

@@ -25,7 +25,7 @@ impl NodeTrace {
     /// Records that the disk has everything of a [`Ready`](raft::Ready) with this number, and of all before it. Call it
     /// where the storage has synced, before the node is told.
     ///
-    /// If a node never calls this, its writes count as synced.
+    /// If a node never calls this, its writes count as synced, and the trace has the gap `assumption:syncs`.
     pub fn synced(&self, ready: u64) {
         self.trace.write(&Event { action: Some("Sync"), ..Event::writes(self.id, ready) });
     }

@@ -12,10 +12,7 @@ mod scripted;
 mod sole_voter;
 mod stores;
 
+use proofmark_raft_runs::sim::requested_seeds as seeds;
+
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-/// Returns the number of seeds of a campaign: the usual one, unless `PROOFMARK_SEEDS` is set.
-fn seeds(usual: u64) -> u64 {
-    std::env::var("PROOFMARK_SEEDS").map_or(usual, |text| text.parse().expect("PROOFMARK_SEEDS must be a number"))
-}

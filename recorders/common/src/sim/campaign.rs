@@ -1,15 +1,19 @@
 //! Runs many plans, and shrinks, saves and reports the first that fails.
 
-use super::plans::{Timing, parse, plan_of};
+use super::gaps::{Coverage, Tally};
+use super::plans::{CRASH_IN_CALL, LEADER_REMOVAL, Timing, command, drawn_names, name_of, parse, plan_of};
 use crate::Finding;
 use crate::report::report;
+use proofmark_child::internal::gaps::{Accepted, Gap};
 use proofmark_child::internal::variables;
 use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::search::{find_first, processors};
-use proofmark_scenario::{FaultKind, Plan};
+use proofmark_scenario::{Plan, Rng};
 use std::fs;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The runs of a test. It is `Copy`, since the simulations that contain it are.
@@ -21,7 +25,13 @@ pub struct Campaign {
     pub shrinks: bool,
     /// Number of further seeds under which each pinned plan runs.
     pub pin_seeds: u64,
+    /// Whether the plans of half of the seeds have the fault [`LEADER_REMOVAL`].
+    pub removes_leaders: bool,
     pinned: &'static [Plan],
+    /// The names of the faults that the plans of seeds omit.
+    excluded: &'static [String],
+    /// The names of the accepted gaps.
+    accepted: &'static [String],
 }
 
 /// The result of a run.
@@ -30,8 +40,19 @@ pub struct Outcome {
     pub trace: String,
     /// The first thing that went wrong, if anything did.
     pub finding: Option<Finding>,
-    /// Number of crashes inside calls of a storage.
-    pub crashes_in_calls: u64,
+    /// The parts of the test that it has reached.
+    pub coverage: Coverage,
+}
+
+/// A campaign while it runs.
+struct Search<'a> {
+    campaign: &'a Campaign,
+    timing: Timing,
+    /// The file for the trace of a failure.
+    file: &'a Path,
+    simulator: Simulator<'a>,
+    accepted: Accepted,
+    tally: Mutex<Tally>,
 }
 
 /// A run that has failed.
@@ -39,10 +60,13 @@ struct Failure {
     plan: Plan,
     trace: String,
     finding: Finding,
+    has_rebuilt_directory: bool,
 }
 
 type Simulator<'a> = &'a (dyn Fn(&Plan) -> Outcome + Sync);
 
+/// Number of seeds that a search may add to close its gaps.
+const FURTHER_SEEDS: u64 = 50;
 /// Number of runs after which shrinking ends.
 const MOST_RUNS: u64 = 200;
 /// The real time after which shrinking starts no further run.
@@ -50,7 +74,15 @@ const LONGEST_SHRINKING: Duration = Duration::from_mins(5);
 
 impl Campaign {
     /// A campaign of 100 seeds, which shrinks its failure.
-    pub const DEFAULT: Self = Self { seeds: 100, shrinks: true, pin_seeds: saved::PIN_SEEDS, pinned: &[] };
+    pub const DEFAULT: Self = Self {
+        seeds: 100,
+        shrinks: true,
+        pin_seeds: saved::PIN_SEEDS,
+        removes_leaders: false,
+        pinned: &[],
+        excluded: &[],
+        accepted: &[],
+    };
 
     /// Adds a saved plan, which runs before the seeds. Its memory is never freed.
     ///
@@ -64,16 +96,44 @@ impl Campaign {
         }
     }
 
+    /// Omits faults from the plans of seeds. `further` has the names that only this simulator knows.
+    ///
+    /// # Panics
+    /// If a name is unknown.
+    #[track_caller]
+    pub fn exclude<'a>(&mut self, names: impl IntoIterator<Item = &'a str>, further: &[&'static str]) {
+        let known: Vec<_> = drawn_names().chain(further.iter().copied()).collect();
+        self.excluded = extended(self.excluded, names);
+        for name in self.excluded {
+            assert!(known.contains(&name.as_str()), "`{name}` is no fault; use one of {}", known.join(", "));
+        }
+    }
+
+    /// Accepts gaps by their names.
+    pub fn accept<'a>(&mut self, names: impl IntoIterator<Item = &'a str>) {
+        self.accepted = extended(self.accepted, names);
+    }
+
+    /// Returns the plan of a seed. Excluding a fault changes none of the others.
+    pub fn plan(&self, seed: u64, timing: Timing) -> Plan {
+        let mut plan = plan_of(seed, timing);
+        if self.removes_leaders && timing.duration_ms > 0 && Rng::of(seed, &[1]).one_in(2) {
+            plan.faults.insert(0, command(LEADER_REMOVAL, timing.duration_ms));
+        }
+        plan.faults.retain(|fault| self.includes(name_of(fault)));
+        plan
+    }
+
     /// Fails a test unless the pinned plans and the seeds pass, and the runs that the environment asks for. Those
     /// replace the others only in a test that `--exact` names. The trace of a failure is written to `file`.
     ///
     /// # Panics
-    /// With the report, or if a variable has a wrong value.
+    /// With the report of a failure or of gaps, or if a variable has a wrong value.
     #[track_caller]
     pub fn assert_ok(&self, timing: Timing, file: &Path, simulator: Simulator<'_>) {
         let parts = Requested::from_env(self.seeds, !self.pinned.is_empty(), variables::is_selected_alone());
         let parts = parts.unwrap_or_else(|message| panic!("{message}"));
-        if let Err(message) = parts.iter().try_for_each(|part| self.run(part.clone(), timing, file, simulator)) {
+        if let Err(message) = self.run(&parts, timing, file, simulator) {
             panic!("{message}");
         }
         if let Some(clause) = Requested::describe_shortening(&parts, self.seeds) {
@@ -81,65 +141,123 @@ impl Campaign {
         }
     }
 
-    fn run(&self, requested: Requested, timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
-        let replay = |plan: &Plan| replay(plan, file, simulator);
-        let run_seed = |seed| Failure::of(&plan_of(seed, timing), simulator);
-        let failure = match requested {
-            Requested::Plan(path) => {
-                let plan = saved::read(&path).and_then(|json| parse(&json));
-                return replay(&plan.map_err(|error| format!("cannot replay {}: {error}", path.display()))?);
-            }
-            Requested::Seed(seed) => run_seed(seed),
-            Requested::Seeds(0) if self.pinned.is_empty() => {
-                return Err("the number of seeds is 0 and no plan is pinned, so nothing would be checked".to_owned());
-            }
-            Requested::Seeds(seeds) => {
-                for pin in self.pinned {
-                    replay(pin)?;
-                    self.run_variations(pin, timing, file, simulator)?;
+    fn run(&self, parts: &[Requested], timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
+        let mut accepted = Accepted::default();
+        accepted.extend(self.accepted.iter().map(String::as_str));
+        let search = Search { campaign: self, timing, file, simulator, accepted, tally: Mutex::default() };
+
+        let mut gaps = Vec::new();
+        for part in parts {
+            match part {
+                Requested::Plan(path) => {
+                    let plan = saved::read(path).and_then(|json| parse(&json));
+                    let plan = plan.map_err(|error| format!("cannot replay {}: {error}", path.display()))?;
+                    // Beside other parts, the plan may be that of another test.
+                    if search.is_vacuous(&plan, 0)? && parts.len() == 1 {
+                        search.tally().vacuous_pins.insert(plan.seed);
+                    }
                 }
-                find_first(processors(), seeds, run_seed)
+                Requested::Seed(seed) => search.report(search.run_seed(*seed))?,
+                Requested::Seeds(seeds) => gaps = search.run_pins_and_seeds(*seeds)?,
             }
-        };
-        let Some(mut failure) = failure else { return Ok(()) };
-        let shrunk_from = (self.shrinks && failure.finding.is_violation()).then_some(failure.plan.faults.len());
-        if shrunk_from.is_some() {
-            // A test that is killed meanwhile has at least named the seed.
-            saved::note(&format!("seed {} fails by `{}`; shrinking it", failure.plan.seed, failure.finding.evidence));
-            failure.shrink(simulator);
         }
-        let command = saved::command(&format!("PROOFMARK_SEED={}", failure.plan.seed));
-        Err(format!("{}\nseed:   {command}", failure.save(file, shrunk_from)))
+        gaps.extend(search.tally().gaps_of_runs());
+
+        let checked = search.accepted.check(&gaps);
+        for line in checked.map_err(|refusal| format!("{}: {}", refusal.verdict.name(), refusal.text))? {
+            println!("{line}");
+        }
+        Ok(())
     }
 
-    /// Runs a pinned plan under further seeds, and returns the report of the first that fails.
-    fn run_variations(&self, pin: &Plan, timing: Timing, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
-        let failure = find_first(processors(), self.pin_seeds, |index| {
-            Failure::of(&saved::variation(pin, index, timing.timeout_ms), simulator)
-        });
-        let Some(failure) = failure else { return Ok(()) };
-        Err(format!("{}\n{}", failure.save(file, None), saved::describe_variation(pin, &failure.plan)))
+    fn includes(&self, fault: &str) -> bool {
+        !self.excluded.iter().any(|name| name == fault)
     }
 }
 
-/// Runs a saved plan, and returns the report if it fails.
-fn replay(plan: &Plan, file: &Path, simulator: Simulator<'_>) -> Result<(), String> {
-    let Outcome { trace, finding, crashes_in_calls } = simulator(plan);
-    if let Some(finding) = finding {
-        return Err(Failure { plan: plan.clone(), trace, finding }.save(file, None));
+impl Search<'_> {
+    /// Returns the gaps of the seeds, or the report of a failure.
+    fn run_pins_and_seeds(&self, seeds: u64) -> Result<Vec<Gap>, String> {
+        let Campaign { pinned, pin_seeds, .. } = *self.campaign;
+        if seeds == 0 && pinned.is_empty() {
+            return Err("the number of seeds is 0 and no plan is pinned, so nothing would be checked".to_owned());
+        }
+        for pin in pinned {
+            if self.is_vacuous(pin, pin_seeds)? {
+                self.tally().vacuous_pins.insert(pin.seed);
+            }
+        }
+        self.report(find_first(processors(), seeds, |seed| self.run_seed(seed)))?;
+        if seeds == 0 || self.timing.duration_ms == 0 {
+            return Ok(Vec::new());
+        }
+
+        // A few seeds can miss a fault by chance.
+        let faults = drawn_names().chain(self.campaign.removes_leaders.then_some(LEADER_REMOVAL));
+        let faults: Vec<_> = faults.filter(|name| self.campaign.includes(name)).collect();
+        let gaps = || self.tally().gaps_of_search(seeds, &faults);
+        for seed in seeds..seeds + FURTHER_SEEDS {
+            if self.accepted.check(&gaps()).is_ok() {
+                break;
+            }
+            self.report(self.run_seed(seed))?;
+        }
+        Ok(gaps())
     }
-    // Unlike the other kinds, this one needs a call at the right moment, which a change of the storage can move.
-    if crashes_in_calls == 0 && plan.faults.iter().any(|fault| fault.kind == FaultKind::Command) {
-        saved::note(&format!("the saved plan of seed {} interrupted no call, so it may test nothing", plan.seed));
+
+    /// Runs a saved plan, also under further seeds. Returns whether it should have interrupted a call and never has,
+    /// or the report of the first failure.
+    ///
+    /// Only this fault needs a call at the right moment, which a change of the storage can move.
+    fn is_vacuous(&self, plan: &Plan, further_seeds: u64) -> Result<bool, String> {
+        let has_interrupted = AtomicBool::new(false);
+        let run = |plan: &Plan| {
+            let outcome = (self.simulator)(plan);
+            has_interrupted.fetch_or(outcome.coverage.effects.contains(CRASH_IN_CALL), Relaxed);
+            self.tally().add_plan(&outcome.coverage);
+            Failure::of(plan, outcome)
+        };
+        if let Some(failure) = run(plan) {
+            return Err(failure.save(self.file, None));
+        }
+        let run_variation = |index| run(&saved::variation(plan, index, self.timing.timeout_ms));
+        if let Some(failure) = find_first(processors(), further_seeds, run_variation) {
+            let variation = saved::describe_variation(plan, &failure.plan);
+            return Err(format!("{}\n{variation}", failure.save(self.file, None)));
+        }
+        Ok(!has_interrupted.into_inner() && plan.faults.iter().any(|fault| name_of(fault) == CRASH_IN_CALL))
     }
-    Ok(())
+
+    fn run_seed(&self, seed: u64) -> Option<Failure> {
+        let plan = self.campaign.plan(seed, self.timing);
+        let outcome = (self.simulator)(&plan);
+        self.tally().add_seed(&outcome.coverage);
+        Failure::of(&plan, outcome)
+    }
+
+    /// Shrinks and saves the failure of a seed, if there is one, and returns its report.
+    fn report(&self, failure: Option<Failure>) -> Result<(), String> {
+        let Some(mut failure) = failure else { return Ok(()) };
+        let shrinks = self.campaign.shrinks && failure.finding.is_violation();
+        let shrunk_from = shrinks.then_some(failure.plan.faults.len());
+        if shrinks {
+            eprintln!("seed {} fails by `{}`; shrinking it", failure.plan.seed, failure.finding.evidence);
+            failure.shrink(self.simulator);
+        }
+        let command = saved::command(&format!("PROOFMARK_SEED={}", failure.plan.seed));
+        Err(format!("{}\nseed:   {command}", failure.save(self.file, shrunk_from)))
+    }
+
+    fn tally(&self) -> MutexGuard<'_, Tally> {
+        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 impl Failure {
-    /// Runs a plan, and returns its failure if it has one.
-    fn of(plan: &Plan, simulator: Simulator<'_>) -> Option<Self> {
-        let Outcome { trace, finding, .. } = simulator(plan);
-        Some(Self { finding: finding?, plan: plan.clone(), trace })
+    /// Returns the failure of a run, if it has one.
+    fn of(plan: &Plan, Outcome { trace, finding, coverage }: Outcome) -> Option<Self> {
+        let Coverage { has_rebuilt_directory, .. } = coverage;
+        Some(Self { finding: finding?, plan: plan.clone(), trace, has_rebuilt_directory })
     }
 
     /// Replaces the run by that of a smaller plan with the same defect.
@@ -151,7 +269,7 @@ impl Failure {
                 return false;
             }
             runs += 1;
-            let Some(failure) = Self::of(candidate, simulator) else { return false };
+            let Some(failure) = Self::of(candidate, simulator(candidate)) else { return false };
             let is_same = failure.finding.is_like(&self.finding);
             if is_same {
                 *self = failure;
@@ -164,7 +282,10 @@ impl Failure {
     /// before shrinking.
     fn save(&self, file: &Path, shrunk_from: Option<usize>) -> String {
         let Self { plan, trace, finding, .. } = self;
-        let broken_rule = report(trace, Some(finding), file).unwrap_or_default();
+        let mut broken_rule = report(trace, Some(finding), &Accepted::default(), file).unwrap_or_default();
+        if self.has_rebuilt_directory {
+            broken_rule.push_str("\na crash has discarded all changes to files that `synced` had not reported");
+        }
         let mut text = ReportText::from(broken_rule);
         text.add_plan(plan, shrunk_from);
         let plan_file = saved::file_for(plan, "");
@@ -176,16 +297,97 @@ impl Failure {
     }
 }
 
+/// Returns the number of seeds for a test that loops over them itself. `PROOFMARK_SEEDS` can lower the usual number
+/// only in a test that `--exact` names.
+///
+/// # Panics
+/// If the variable is no number.
+pub fn requested_seeds(usual: u64) -> u64 {
+    match saved::number("PROOFMARK_SEEDS").unwrap_or_else(|message| panic!("{message}")) {
+        Some(seeds) if seeds > usual || variables::is_selected_alone() => seeds,
+        _ => usual,
+    }
+}
+
+/// Returns a list with further names. Its memory is never freed.
+fn extended<'a>(list: &[String], names: impl IntoIterator<Item = &'a str>) -> &'static [String] {
+    list.iter().cloned().chain(names.into_iter().map(str::to_owned)).collect::<Vec<_>>().leak()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::Mutex;
 
     const TIMING: Timing = Timing { timeout_ms: 20, duration_ms: 600, disk_delay_ms: 30 };
 
     fn outcome(evidence: Option<&str>) -> Outcome {
         let finding = evidence.map(|evidence| Finding { evidence: evidence.to_owned(), explanation: String::new() });
-        Outcome { trace: String::new(), finding, crashes_in_calls: 0 }
+        let effects = drawn_names().collect();
+        let coverage = Coverage { effects, has_answered: true, can_lose_unsynced: true, ..Coverage::default() };
+        Outcome { trace: String::new(), finding, coverage }
+    }
+
+    /// Runs a campaign whose runs lack some coverage. Returns its refusal, and the number of runs.
+    fn refusal(campaign: Campaign, omit: impl Fn(u64, &mut Coverage) + Sync) -> (String, u64) {
+        let runs = Mutex::new(0);
+        let simulator = |plan: &Plan| {
+            *runs.lock().unwrap() += 1;
+            let mut outcome = outcome(None);
+            omit(plan.seed, &mut outcome.coverage);
+            outcome
+        };
+        let result = campaign.run(&[Requested::Seeds(campaign.seeds)], TIMING, Path::new("unused"), &simulator);
+        (result.err().unwrap_or_default(), runs.into_inner().unwrap())
+    }
+
+    #[test]
+    fn each_gap_fails_unless_it_is_accepted() {
+        type Omit = fn(u64, &mut Coverage);
+        let cases: [(&str, &str, Omit); 4] = [
+            ("incomplete", "no-power-loss", |_, run| run.can_lose_unsynced = false),
+            ("vacuous", "ineffective-fault:loss", |_, run| _ = run.effects.remove("loss")),
+            ("vacuous", "mostly-vacuous", |seed, run| run.has_answered = seed == 0),
+            ("vacuous", "vacuous-pin:70", |seed, run| run.effects.retain(|_| seed < 70)),
+        ];
+        assert_eq!(cases.len(), crate::sim::KINDS.len());
+        for (verdict, name, omit) in cases {
+            let mut campaign = Campaign { seeds: 4, pin_seeds: 2, ..Campaign::DEFAULT };
+            campaign.pin(&Plan::new(70, 9, vec![command(CRASH_IN_CALL, 9)]).to_json());
+            let (text, _) = refusal(campaign, omit);
+            assert!(text.starts_with(verdict) && text.ends_with(&format!("`.accept([\"{name}\"])`.")), "{text}");
+            campaign.accept([name]);
+            assert_eq!(refusal(campaign, omit), (String::new(), 7));
+        }
+    }
+
+    #[test]
+    fn further_seeds_close_a_gap() {
+        let campaign = Campaign { seeds: 2, ..Campaign::DEFAULT };
+        assert_eq!(refusal(campaign, |seed, run| run.effects.retain(|_| seed == 9)), (String::new(), 10));
+        assert_eq!(refusal(campaign, |seed, run| run.has_answered = seed == 5), (String::new(), 6));
+    }
+
+    #[test]
+    fn an_excluded_fault_is_omitted_and_needs_no_effect() {
+        let all = Campaign { seeds: 2, removes_leaders: true, ..Campaign::DEFAULT };
+        assert!(refusal(all, |_, _| {}).0.contains("ineffective-fault:leader-removal"));
+        for name in drawn_names().chain([LEADER_REMOVAL]) {
+            let mut campaign = all;
+            campaign.exclude([name, LEADER_REMOVAL], &[LEADER_REMOVAL]);
+            let has_it = |campaign: Campaign| {
+                let plans = (0..9).map(|seed| parse(&campaign.plan(seed, TIMING).to_json()).unwrap());
+                plans.map(|plan| plan.to_json()).any(|json| json.contains(&format!("\"{name}\"")))
+            };
+            assert!(has_it(all) && !has_it(campaign), "{name}");
+            assert_eq!(refusal(campaign, |_, run| _ = run.effects.remove(name)), (String::new(), 2));
+        }
+    }
+
+    #[test]
+    #[should_panic(expected = "`pause` is no fault; use one of crash, partition, ")]
+    fn an_unknown_fault_cannot_be_excluded() {
+        let mut campaign = Campaign::DEFAULT;
+        campaign.exclude(["pause"], &[]);
     }
 
     #[test]
@@ -195,7 +397,7 @@ mod tests {
             let explanation = format!("{} at index {count}", if count >= 8 { "a gap" } else { "an overflow" });
             Outcome { finding: Some(Finding { evidence: "panic".to_owned(), explanation }), ..outcome(None) }
         };
-        let mut failure = Failure::of(&plan_of(0, TIMING), &simulator).unwrap();
+        let mut failure = Failure::of(&plan_of(0, TIMING), simulator(&plan_of(0, TIMING))).unwrap();
         failure.shrink(&simulator);
         assert_eq!(failure.finding.explanation, "a gap at index 8");
     }
@@ -207,7 +409,7 @@ mod tests {
             *runs.lock().unwrap() += 1;
             outcome(Some(if plan.faults.len() >= 8 { "many" } else { "few" }))
         };
-        let mut failure = Failure::of(&plan_of(0, TIMING), &simulator).unwrap();
+        let mut failure = Failure::of(&plan_of(0, TIMING), simulator(&plan_of(0, TIMING))).unwrap();
         failure.shrink(&simulator);
         assert_eq!(failure.plan.faults.len(), 8);
         assert_eq!(failure.finding.evidence, "many");
@@ -223,12 +425,12 @@ mod tests {
         fs::create_dir_all(&directory).unwrap();
         let trace = directory.join("raft.jsonl");
 
-        let report = campaign.run(Requested::Seeds(0), TIMING, &trace, &simulator).unwrap_err();
+        let report = campaign.run(&[Requested::Seeds(0)], TIMING, &trace, &simulator).unwrap_err();
         assert!(report.contains("the pinned plan of seed 3, with the seed 151 and a delay of "), "{report}");
 
         let (_, rest) = report.split_once("PROOFMARK_PLAN='").unwrap();
         let (file, _) = rest.split_once('\'').unwrap();
-        let replayed = campaign.run(Requested::Plan(file.into()), TIMING, &trace, &simulator).unwrap_err();
+        let replayed = campaign.run(&[Requested::Plan(file.into())], TIMING, &trace, &simulator).unwrap_err();
         assert!(report.starts_with(&replayed), "{replayed}");
         fs::remove_dir_all(directory).unwrap();
     }
@@ -244,7 +446,7 @@ mod tests {
                 seeds.lock().unwrap().push(plan.seed);
                 outcome(None)
             };
-            campaign.run(requested, TIMING, Path::new("unused"), &simulator).map(|()| seeds.into_inner().unwrap())
+            campaign.run(&[requested], TIMING, Path::new("unused"), &simulator).map(|()| seeds.into_inner().unwrap())
         };
         assert_eq!(seeds_of(campaign, Requested::Seeds(1)), Ok(vec![70, 71, 80, 81, 0]));
         assert_eq!(seeds_of(campaign, Requested::Seed(5)), Ok(vec![5]));

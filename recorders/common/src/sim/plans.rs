@@ -6,18 +6,23 @@ use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng};
 /// The host that stands for the node that leads when a fault starts.
 pub(super) const LEADER: &str = "leader";
 
-/// The name of the only [`FaultKind::Command`]: while it lasts, its hosts may crash inside calls of their storage.
-const CRASH_IN_CALL: &str = "crash-in-call";
+/// The name of a [`FaultKind::Command`]: while it lasts, its hosts may crash inside calls of their storage.
+pub(super) const CRASH_IN_CALL: &str = "crash-in-call";
 
-/// The kinds that the nemesis draws.
-const DRAWN: [FaultKind; 7] = [
-    FaultKind::Crash,
-    FaultKind::Partition,
-    FaultKind::OneWayPartition,
-    FaultKind::Delay,
-    FaultKind::Loss,
-    FaultKind::Duplication,
-    FaultKind::SlowDisk,
+/// The name of a [`FaultKind::Command`]: while it lasts, its hosts may remove themselves from the members as leaders.
+pub const LEADER_REMOVAL: &str = "leader-removal";
+
+pub(super) const CRASH: &str = "crash";
+
+/// The kinds that the nemesis draws, with their names in plans.
+const DRAWN: [(FaultKind, &str); 7] = [
+    (FaultKind::Crash, CRASH),
+    (FaultKind::Partition, "partition"),
+    (FaultKind::OneWayPartition, "one-way-partition"),
+    (FaultKind::Delay, "delay"),
+    (FaultKind::Loss, "loss"),
+    (FaultKind::Duplication, "duplication"),
+    (FaultKind::SlowDisk, "slow-disk"),
 ];
 
 /// A run has one plan of the nemesis for this number of timeouts, so a longer run has more faults.
@@ -35,10 +40,10 @@ pub struct Timing {
 }
 
 /// Returns the plan of a seed. It overlays several plans of the [`Nemesis`], so that most runs have each kind of fault.
-pub fn plan_of(seed: u64, timing: Timing) -> Plan {
+pub(super) fn plan_of(seed: u64, timing: Timing) -> Plan {
     let Timing { timeout_ms, duration_ms, .. } = timing;
     let mut nemesis = Nemesis::new(&nodes(), &[""; 0]);
-    nemesis.kinds = DRAWN.to_vec();
+    nemesis.kinds = DRAWN.map(|(kind, _)| kind).to_vec();
     nemesis.timeout_ms = timeout_ms;
     nemesis.duration_ms = duration_ms;
     let mut rng = Rng::of(seed, &[]);
@@ -52,13 +57,32 @@ pub fn plan_of(seed: u64, timing: Timing) -> Plan {
     faults.extend(crashes);
     // The calls that matter most, such as the installation of a snapshot, are too rare for a short fault to meet one.
     if duration_ms > 0 && !rng.one_in(5) {
-        let mut fault = Fault::new(FaultKind::Command, 0, duration_ms);
-        CRASH_IN_CALL.clone_into(&mut fault.name);
-        fault.hosts = nodes();
-        faults.push(fault);
+        faults.push(command(CRASH_IN_CALL, duration_ms));
     }
     faults.sort_by_key(|fault| fault.start_ms);
     Plan::new(seed, duration_ms, faults)
+}
+
+/// Returns a command that lasts as long as the faults do, on all nodes.
+pub(super) fn command(name: &str, duration_ms: u64) -> Fault {
+    let mut fault = Fault::new(FaultKind::Command, 0, duration_ms);
+    name.clone_into(&mut fault.name);
+    fault.hosts = nodes();
+    fault
+}
+
+/// Returns the names of the faults that [`plan_of`] draws.
+pub(super) fn drawn_names() -> impl Iterator<Item = &'static str> {
+    DRAWN.into_iter().map(|(_, name)| name).chain([CRASH_IN_CALL])
+}
+
+/// Returns the name by which a test excludes a fault of a valid plan.
+pub(super) fn name_of(fault: &Fault) -> &'static str {
+    match DRAWN.into_iter().find(|(kind, _)| *kind == fault.kind) {
+        Some((_, name)) => name,
+        None if fault.name == LEADER_REMOVAL => LEADER_REMOVAL,
+        None => CRASH_IN_CALL,
+    }
 }
 
 /// Adapts a fault of the nemesis to Raft.
@@ -109,7 +133,7 @@ fn crash_after(fault: &Fault, timing: Timing, rng: &mut Rng) -> Option<Fault> {
 /// Reads a saved plan, or says why the simulators cannot run it.
 pub(super) fn parse(json: &str) -> Result<Plan, String> {
     let plan = Plan::from_json(json).map_err(|error| error.to_string())?;
-    let mut kinds = DRAWN.to_vec();
+    let mut kinds = DRAWN.map(|(kind, _)| kind).to_vec();
     kinds.push(FaultKind::Command);
     plan.validate_kinds(&kinds).map_err(|error| error.to_string())?;
     plan.validate_without_disk_model().map_err(|error| error.to_string())?;
@@ -118,9 +142,10 @@ pub(super) fn parse(json: &str) -> Result<Plan, String> {
     hosts.push(LEADER.to_owned());
     plan.validate(&hosts, &[]).map_err(|error| format!("{error}; the hosts are {}", hosts.join(", ")))?;
     for (fault, number) in plan.faults.iter().zip(1..) {
-        if fault.kind == FaultKind::Command && fault.name != CRASH_IN_CALL {
-            let problem = format!("is a command that this tool cannot inject; it has only `{CRASH_IN_CALL}`");
-            return Err(format!("fault {number} of the plan ({fault}) {problem}"));
+        if fault.kind == FaultKind::Command && fault.name != name_of(fault) {
+            let problem = "is a command that this tool cannot inject";
+            let known = format!("it has only `{CRASH_IN_CALL}` and `{LEADER_REMOVAL}`");
+            return Err(format!("fault {number} of the plan ({fault}) {problem}; {known}"));
         }
     }
     Ok(plan)

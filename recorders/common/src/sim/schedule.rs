@@ -3,7 +3,8 @@
 //! Saved plans depend on how the decisions are drawn.
 
 use super::NODES;
-use super::plans::{LEADER, host};
+use super::gaps::Coverage;
+use super::plans::{CRASH, CRASH_IN_CALL, LEADER, LEADER_REMOVAL, host, name_of};
 use proofmark_conform::sim::SimRng;
 use proofmark_scenario::{FaultKind, Plan, Rng};
 use std::collections::BTreeMap;
@@ -30,11 +31,13 @@ struct State {
     /// Number of decisions in the current step, for each purpose and its nodes.
     decisions: BTreeMap<u64, u64>,
     partitions: u64,
+    coverage: Coverage,
 }
 
 /// A fault that has started, with the IDs of its nodes.
 struct Active {
     kind: FaultKind,
+    name: &'static str,
     end_ms: u64,
     amount_ms: u64,
     hosts: Vec<u64>,
@@ -99,6 +102,7 @@ impl Schedule {
             step_seed: plan.seed,
             decisions: BTreeMap::new(),
             partitions: 0,
+            coverage: Coverage::default(),
         })))
     }
 
@@ -116,8 +120,12 @@ impl Schedule {
         };
         for fault in state.plan.faults.iter().filter(|fault| step_ms.contains(&fault.start_ms)) {
             state.partitions += u64::from(matches!(fault.kind, FaultKind::Partition | FaultKind::OneWayPartition));
+            if fault.kind == FaultKind::Crash {
+                state.coverage.effects.insert(CRASH);
+            }
             state.active.push(Active {
                 kind: fault.kind,
+                name: name_of(fault),
                 end_ms: fault.end_ms,
                 amount_ms: fault.amount_ms,
                 hosts: nodes(&fault.hosts),
@@ -126,9 +134,10 @@ impl Schedule {
         }
     }
 
-    /// Ends the phase with faults.
-    pub fn end_faults(&self) {
+    /// Ends the phase with faults, in which clients got so many answers.
+    pub fn end_faults(&self, answered: u64) {
         let mut state = self.state();
+        state.coverage.has_answered = answered > 0;
         state.now_ms = None;
         state.active.clear();
     }
@@ -141,6 +150,16 @@ impl Schedule {
     /// Returns the number of partitions that have started.
     pub fn partitions(&self) -> u64 {
         self.state().partitions
+    }
+
+    /// Returns the parts of the test that the run has reached so far.
+    pub fn coverage(&self) -> Coverage {
+        self.state().coverage.clone()
+    }
+
+    /// Adds to the coverage something that only the caller can see.
+    pub fn note(&self, add: impl FnOnce(&mut Coverage)) {
+        add(&mut self.state().coverage);
     }
 
     /// Returns the random numbers of the next decision with this purpose that concerns these nodes.
@@ -160,20 +179,21 @@ impl Schedule {
 
     /// Draws the faults of a message.
     pub fn transit(&self, from: u64, to: u64) -> Transit {
-        let mut state = self.state();
+        let state = &mut *self.state();
         let mut rng = state.rng(Purpose::Transit, &[from, to]);
         let [loses, duplicates, delays] = [(); 3].map(|()| rng.one_in(ONE_IN));
         let mut transit = Transit::default();
         for fault in state.active.iter().filter(|fault| fault.lies_between(from, to)) {
             match fault.kind {
                 FaultKind::Partition | FaultKind::OneWayPartition => transit.is_cut = true,
-                FaultKind::Loss => transit.is_lost = loses,
-                FaultKind::Duplication => transit.is_duplicated = duplicates,
+                FaultKind::Loss if loses => transit.is_lost = true,
+                FaultKind::Duplication if duplicates => transit.is_duplicated = true,
                 FaultKind::Delay if delays => {
                     transit.delay_ms = transit.delay_ms.max(1 + rng.clone().below(fault.amount_ms));
                 }
-                _ => {}
+                _ => continue,
             }
+            state.coverage.effects.insert(fault.name);
         }
         transit
     }
@@ -181,17 +201,26 @@ impl Schedule {
     /// Draws the time by which a slow disk delays a call or a sync of a node.
     pub fn disk_delay_ms(&self, node: u64) -> u64 {
         let mut state = self.state();
-        let longest = state.of_node(FaultKind::SlowDisk, node).map(|fault| fault.amount_ms).max();
-        let Some(longest) = longest else { return 0 };
+        let longest = state.of_node(FaultKind::SlowDisk, node).map(|fault| (fault.amount_ms, fault.name)).max();
+        let Some((longest, name)) = longest else { return 0 };
         let mut rng = state.rng(Purpose::DiskDelay, &[node]);
-        if rng.one_in(ONE_IN) { 1 + rng.below(longest) } else { 0 }
+        if !rng.one_in(ONE_IN) {
+            return 0;
+        }
+        state.coverage.effects.insert(name);
+        1 + rng.below(longest)
+    }
+
+    /// Returns whether the plan lets this leader remove itself from the members now.
+    pub fn may_remove_itself(&self, leader: u64) -> bool {
+        self.state().has_command(LEADER_REMOVAL, leader)
     }
 
     /// Draws whether a node crashes at a point inside a call of its storage, which it does at `per_mille` of a thousand
     /// such points while the plan allows it. The node is then [down](Self::is_down) for a while.
     pub fn crashes_in_call(&self, node: u64, per_mille: u64) -> bool {
         let mut state = self.state();
-        if state.of_node(FaultKind::Command, node).next().is_none() {
+        if !state.has_command(CRASH_IN_CALL, node) {
             return false;
         }
         let mut rng = state.rng(Purpose::CrashPoint, &[node]);
@@ -199,7 +228,9 @@ impl Schedule {
             return false;
         }
         let end_ms = state.now_ms.expect("faults are active only in a step") + 1 + rng.below(state.timeout_ms);
-        state.active.push(Active { kind: FaultKind::Crash, end_ms, amount_ms: 0, hosts: vec![node], peers: vec![] });
+        let (hosts, peers) = (vec![node], Vec::new());
+        state.active.push(Active { kind: FaultKind::Crash, name: CRASH, end_ms, amount_ms: 0, hosts, peers });
+        state.coverage.effects.insert(CRASH_IN_CALL);
         true
     }
 
@@ -215,6 +246,10 @@ impl State {
         let number = self.decisions.entry(key).or_default();
         *number += 1;
         Rng::of(self.step_seed, &[key, *number])
+    }
+
+    fn has_command(&self, name: &str, node: u64) -> bool {
+        self.of_node(FaultKind::Command, node).any(|fault| fault.name == name)
     }
 
     fn of_node(&self, kind: FaultKind, node: u64) -> impl Iterator<Item = &Active> {

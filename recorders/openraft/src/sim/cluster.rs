@@ -6,7 +6,7 @@ use super::{Driver, Hosts, Node, Peers, RANDOM, Settings, Simulation};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_raft_runs::sim::{NODES, Purpose, Schedule};
+use proofmark_raft_runs::sim::{LEADER_REMOVAL, NODES, Purpose, Schedule};
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -183,7 +183,7 @@ impl<D: Driver> Cluster<D> {
             now_ms += step_ms;
             sleep_until(begin + Duration::from_millis(now_ms)).await;
         }
-        self.schedule.end_faults();
+        self.schedule.end_faults(self.answered());
         self.crash_doomed().await;
     }
 
@@ -255,12 +255,16 @@ impl<D: Driver> Cluster<D> {
         let mut members: BTreeSet<u64> = (1..=NODES).filter(|_| rng.below(10) < 6).collect();
         let keeps_learners = rng.one_in(2);
         let Some((id, leader)) = self.leader().and_then(|id| Some((id, self.peers.get(id)?))) else { return };
-        if !self.removes_leaders || members.is_empty() {
+        let may_leave = self.removes_leaders || self.schedule.may_remove_itself(id);
+        if !may_leave || members.is_empty() {
             members.insert(id);
         }
         let changes = Arc::clone(&self.changes);
         if changes.is_underway.swap(true, Relaxed) {
             return;
+        }
+        if !members.contains(&id) {
+            self.schedule.note(|coverage| _ = coverage.effects.insert(LEADER_REMOVAL));
         }
         let longest = self.step * LONGEST_CHANGE;
         tokio::spawn(async move {

@@ -8,7 +8,7 @@ use super::process::{Call, Failure, Method, Process, Shared, lock};
 use super::run::{Counts, Times};
 use crate::recorder::Recorder;
 use proofmark_raft_runs::Finding;
-use proofmark_raft_runs::sim::{Purpose, Rng, Schedule};
+use proofmark_raft_runs::sim::{Directory, NODES, Purpose, Rng, Schedule, ignoring_syncs};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::future::{Future, pending, poll_fn};
@@ -18,7 +18,6 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::Poll;
 use std::time::Duration;
-use tempfile::TempDir;
 use tokio::runtime::Runtime;
 use tokio::sync::{OwnedMappedMutexGuard, OwnedMutexGuard, mpsc, oneshot};
 use tokio::time::sleep;
@@ -39,7 +38,7 @@ struct Common {
     snapshot_suspension: u64,
     tally: Mutex<Tally>,
     shared: Arc<Shared>,
-    directory: TempDir,
+    directories: BTreeMap<u64, Directory>,
 }
 
 /// Work that is done outside the simulation's runtime.
@@ -82,8 +81,11 @@ pub(crate) struct Hosted<T> {
 
 impl Hosts {
     pub(super) fn new(schedule: Schedule, times: Times) -> (Self, mpsc::UnboundedReceiver<Work>) {
-        let directory = TempDir::with_prefix("proofmark-");
-        let directory = directory.unwrap_or_else(|error| panic!("the directory of the run cannot be created: {error}"));
+        let create = |id| match Directory::new(&schedule) {
+            Ok(directory) => (id, directory),
+            Err(error) => panic!("the directory of node {id} cannot be created: {error}"),
+        };
+        let directories = (1..=NODES).map(create).collect();
         let (work, receiver) = mpsc::unbounded_channel();
         let common = Arc::new(Common {
             work,
@@ -92,7 +94,7 @@ impl Hosts {
             schedule,
             tally: Mutex::default(),
             shared: Shared::new(LONGEST_CALL),
-            directory,
+            directories,
         });
         (Self { common, running: Arc::default() }, receiver)
     }
@@ -118,7 +120,7 @@ impl Hosts {
         }
         let running = std::mem::take(&mut *lock(&self.running));
         for host in running.values() {
-            host.kill();
+            ignoring_syncs(|| host.kill());
         }
         result
     }
@@ -149,8 +151,12 @@ impl Hosts {
     pub(crate) async fn crash(&self, id: u64) {
         let host = lock(&self.running).remove(&id);
         if let Some(host) = host {
-            let was_in_call = host.outside(Host::kill).await;
+            let was_in_call = host.outside(|host| ignoring_syncs(|| host.kill())).await;
             host.tally().counts.crashes_in_calls += u64::from(was_in_call);
+            let keeps_unsynced = self.common.schedule.rng(Purpose::Survivors, &[id]).one_in(3);
+            if let Err(error) = self.common.directories[&id].crash(keeps_unsynced) {
+                host.fail("open", &format!("the simulation cannot rebuild its directory: {error}"));
+            }
         }
     }
 
@@ -180,12 +186,9 @@ impl Host {
         &self,
         open: impl FnOnce(Self, PathBuf) -> F + Send + 'static,
     ) -> T {
-        let (host, directory) = (self.clone(), self.0.common.directory.path().join(self.0.id.to_string()));
+        let (host, directory) = (self.clone(), self.0.common.directories[&self.0.id].path().to_owned());
         let opened = self.call(Method::Open, async move {
-            let opened = match std::fs::create_dir_all(&directory) {
-                Ok(()) => open(host.clone(), directory).await.map_err(|error| error.to_string()),
-                Err(error) => Err(format!("{}: {error}", directory.display())),
-            };
+            let opened = open(host.clone(), directory).await;
             opened.map_err(|why| host.fail("open", &format!("the store cannot be opened: {why}"))).ok()
         });
         match opened.await {

@@ -2,6 +2,7 @@
 
 use crate::faults;
 use proofmark_conform::history::History;
+use proofmark_raft_runs::sim::Coverage;
 use proofmark_raft_runs::{Finding, Operation};
 use std::time::Duration;
 
@@ -29,7 +30,6 @@ impl Times {
 }
 
 /// The result of a simulated run of a store.
-#[non_exhaustive]
 pub struct StoreRun {
     /// The trace, as lines of JSON.
     pub trace: String,
@@ -37,6 +37,7 @@ pub struct StoreRun {
     pub finding: Option<Finding>,
     /// Numbers of events.
     pub counts: Counts,
+    pub(crate) coverage: Coverage,
 }
 
 /// The result of a simulated run.

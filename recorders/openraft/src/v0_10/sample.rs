@@ -67,6 +67,8 @@ impl super::Store for Sample {
     type Log = SampleLog;
     type Machine = SampleMachine;
 
+    const LOSES_UNSYNCED_WRITES: bool = true;
+
     async fn open(&self, id: u64, _: &Path) -> Result<(SampleLog, SampleMachine), Box<dyn Error>> {
         let disk = self.disk(id);
         Ok((SampleLog::open(&disk), SampleMachine::open(&disk)))

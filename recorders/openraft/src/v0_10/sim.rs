@@ -95,7 +95,7 @@ struct Driven<S>(S);
 impl Simulation {
     /// Runs a system on openraft 0.10. The same seed gives the same run.
     pub fn run_0_10<S: System>(&self, system: S, seed: u64) -> Run {
-        self.drive(Driven(system), seed)
+        self.for_0_10().drive(Driven(system), seed)
     }
 }
 

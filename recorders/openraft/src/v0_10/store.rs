@@ -28,6 +28,10 @@ pub trait Store: Send + Sync + 'static {
     /// Your state machine.
     type Machine: RaftStateMachine<Self::Types>;
 
+    /// Whether [`crash`](Self::crash) discards the writes that were not synced. A storage in files can instead report
+    /// its syncs with [`synced`](crate::synced). With neither, a test has the gap `no-power-loss`.
+    const LOSES_UNSYNCED_WRITES: bool = false;
+
     /// Opens the storage of a node, at its first start and after each crash. The directory belongs to this node. It is
     /// empty at first, and is deleted after the run.
     fn open(
@@ -38,8 +42,8 @@ pub trait Store: Send + Sync + 'static {
 
     /// Completes the crash of a node. By now its calls and tasks are cancelled, and what `open` returned is dropped.
     ///
-    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called
-    /// at the end of a run.
+    /// Wait here for the threads of the storage. Afterwards, the simulation may discard the changes to files that
+    /// [`synced`](crate::synced) has not reported. It is also called at the end of a run.
     fn crash(&self, _id: u64) -> impl Future<Output = ()> + Send {
         async {}
     }
@@ -61,10 +65,13 @@ impl Simulation {
     /// or another number of seeds. They replace the usual runs only in a test that `--exact` names.
     ///
     /// # Panics
-    /// If a run has a finding, and as [`run_store_0_10`](Self::run_store_0_10) does.
+    /// If a run has a finding, or the test has a gap that it has not [accepted](Self::accept). It also panics as
+    /// [`run_store_0_10`](Self::run_store_0_10) does.
     #[track_caller]
     pub fn assert_store_0_10<S: Store>(&self, store: impl Fn() -> S + Sync, config: &Config, file: impl AsRef<Path>) {
-        self.assert_runs(times(config), file.as_ref(), |plan| run(self, store(), config, plan));
+        self.for_0_10().assert_runs(times(config), S::LOSES_UNSYNCED_WRITES, file.as_ref(), |plan| {
+            run(self, store(), config, plan)
+        });
     }
 
     /// Runs a storage for openraft 0.10 with one seed.
@@ -72,7 +79,7 @@ impl Simulation {
     /// # Panics
     /// If the configuration is not valid, or its heartbeat interval is below 10 ms.
     pub fn run_store_0_10<S: Store>(&self, store: S, config: &Config, seed: u64) -> StoreRun {
-        run(self, store, config, &self.plan(times(config), seed))
+        run(self, store, config, &self.for_0_10().plan(times(config), seed))
     }
 }
 

@@ -38,6 +38,10 @@ pub trait Store: Send + Sync + 'static {
     #[cfg(not(feature = "storage-v2"))]
     type Storage: openraft::storage::RaftStorage<Self::Types>;
 
+    /// Whether [`crash`](Self::crash) discards the writes that were not synced. A storage in files can instead report
+    /// its syncs with [`synced`](crate::synced). With neither, a test has the gap `no-power-loss`.
+    const LOSES_UNSYNCED_WRITES: bool = false;
+
     /// Opens the storage of a node, at its first start and after each crash. The directory belongs to this node. It is
     /// empty at first, and is deleted after the run.
     #[cfg(feature = "storage-v2")]
@@ -54,8 +58,8 @@ pub trait Store: Send + Sync + 'static {
 
     /// Completes the crash of a node. By now its calls and tasks are cancelled, and what `open` returned is dropped.
     ///
-    /// Wait here for the threads of the storage, and discard what it has not synced, if you can tell. It is also called
-    /// at the end of a run.
+    /// Wait here for the threads of the storage. Afterwards, the simulation may discard the changes to files that
+    /// [`synced`](crate::synced) has not reported. It is also called at the end of a run.
     fn crash(&self, _id: u64) -> impl Future<Output = ()> + Send {
         async {}
     }
@@ -87,10 +91,13 @@ impl Simulation {
     /// They replace the usual runs only in a test that `--exact` names. In any other, they can only add runs.
     ///
     /// # Panics
-    /// If a run has a finding, and as [`run_store`](Self::run_store) does.
+    /// If a run has a finding, or the test has a gap that it has not [accepted](Self::accept). It also panics as
+    /// [`run_store`](Self::run_store) does.
     #[track_caller]
     pub fn assert_store<S: Store>(&self, store: impl Fn() -> S + Sync, config: &Config, file: impl AsRef<Path>) {
-        self.assert_runs(times(config), file.as_ref(), |plan| run(self, store(), config, plan));
+        self.assert_runs(times(config), S::LOSES_UNSYNCED_WRITES, file.as_ref(), |plan| {
+            run(self, store(), config, plan)
+        });
     }
 
     /// Runs a storage for openraft 0.9 with one seed.

@@ -1,9 +1,10 @@
 //! An ordered map of keys to values, whose writes are atomic and take time.
 
+use proofmark_openraft::synced;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -13,6 +14,9 @@ pub(crate) type Contents = Arc<Mutex<BTreeMap<Vec<u8>, String>>>;
 
 /// Keys with their new values. `None` deletes a key.
 pub(crate) type Batch = Vec<(Vec<u8>, Option<String>)>;
+
+/// Decides whether a batch is synced.
+pub(crate) type Syncs = fn(&Batch) -> bool;
 
 #[derive(Clone)]
 pub(crate) struct Disk {
@@ -24,7 +28,7 @@ pub(crate) struct Disk {
 enum Writer {
     Slow,
     Thread(mpsc::Sender<(Batch, oneshot::Sender<()>)>),
-    Journal(Arc<File>),
+    Journal { file: Arc<File>, path: PathBuf, syncs: Syncs },
 }
 
 impl Disk {
@@ -46,8 +50,8 @@ impl Disk {
         (disk, thread)
     }
 
-    /// Returns a disk that appends each batch to a file. It survives the end of its process, not that of the machine.
-    pub(crate) fn in_directory(directory: &Path) -> io::Result<Self> {
+    /// Returns a disk that appends each batch to a file. It only reports its syncs, since real ones would take long.
+    pub(crate) fn in_directory(directory: &Path, syncs: Syncs) -> io::Result<Self> {
         let path = directory.join("journal");
         let file = File::options().append(true).create(true).open(&path)?;
         let (text, contents) = (fs::read_to_string(&path)?, Contents::default());
@@ -56,7 +60,7 @@ impl Disk {
         for line in text[..complete].lines() {
             change(&contents, serde_json::from_str(line)?);
         }
-        Ok(Self { contents, writer: Writer::Journal(Arc::new(file)) })
+        Ok(Self { contents, writer: Writer::Journal { file: Arc::new(file), path, syncs } })
     }
 
     pub(crate) async fn write(&self, batch: Batch) {
@@ -70,9 +74,17 @@ impl Disk {
                 batches.send((batch, done)).unwrap();
                 written.await.unwrap();
             }
-            Writer::Journal(file) => {
+            Writer::Journal { file, path, syncs } => {
                 let (file, line) = (Arc::clone(file), serde_json::to_string(&batch).unwrap() + "\n");
-                tokio::task::spawn_blocking(move || (&*file).write_all(line.as_bytes())).await.unwrap().unwrap();
+                let (path, is_synced) = (path.clone(), syncs(&batch));
+                let write = move || {
+                    (&*file).write_all(line.as_bytes()).unwrap();
+                    if is_synced {
+                        synced(&path).unwrap();
+                        synced(path.parent().unwrap()).unwrap();
+                    }
+                };
+                tokio::task::spawn_blocking(write).await.unwrap();
                 change(&self.contents, batch);
             }
         }

@@ -152,7 +152,7 @@ fn serve(directory: &Path) {
     fs::create_dir_all(directory).unwrap();
     let recorder = Recorder::separate(&Trace::append_to(directory.join("trace.jsonl")).unwrap(), id);
     let runtime = Builder::new_current_thread().enable_time().build().unwrap();
-    let disk = Disk::in_directory(directory).unwrap();
+    let disk = Disk::in_directory(directory, |_| true).unwrap();
     let raft = runtime.block_on(node(id, &recorder, disk, directory.parent().unwrap().to_owned()));
     fs::remove_file(directory.join("socket")).ok();
     let (listener, handle) = (UnixListener::bind(directory.join("socket")).unwrap(), runtime.handle().clone());

@@ -107,7 +107,7 @@ impl<'a, S: System> Cluster<'a, S> {
 
     /// Ends all faults. Returns the ticks until a new command is answered, if that takes no longer than `most`.
     pub(super) fn settle(&mut self, most: u64) -> Option<u64> {
-        self.schedule.end_faults();
+        self.schedule.end_faults(self.counts.answered);
         self.network.latency = 1;
         self.start();
         let answered = self.counts.answered;

@@ -34,7 +34,7 @@ impl CrashPoints {
         Self { schedule, call: Arc::default() }
     }
 
-    pub(super) const fn schedule(&self) -> &Schedule {
+    pub(crate) const fn schedule(&self) -> &Schedule {
         &self.schedule
     }
 

@@ -4,6 +4,7 @@ use super::CrashPoints;
 use crate::parts::{Disk, Machine, SimRng, System};
 use crate::sample::{Registers, Sample, SampleTransport};
 use crate::store::{Store, StoreContext, StoreResult};
+use proofmark_raft_runs::sim::ignoring_syncs;
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Ready, Result, Storage};
 use std::cell::{Ref, RefCell};
@@ -140,8 +141,10 @@ impl<S: Store> Disk for StoreDisk<'_, S> {
         expect(&self.context, "snapshot", self.store().snapshot(0, self.context.id()))
     }
 
-    fn crash(self, _: usize) -> Self {
-        let survivor = self.store.take().and_then(S::crash);
+    fn crash(self, survivors: usize) -> Self {
+        let survivor = ignoring_syncs(|| self.store.take().and_then(S::crash));
+        // The simulation does not see single writes to files, so all survive or none.
+        self.context.crash_directory(survivors >= 2);
         Self::open(self.open, self.context, survivor)
     }
 }

@@ -1,8 +1,9 @@
 //! The places in which the test store keeps its bytes.
 
+use proofmark_raft_rs::synced;
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
@@ -100,11 +101,31 @@ impl<J: Journal + Send + 'static> Journal for Threaded<J> {
 }
 
 /// A journal in a real file.
-pub(crate) struct InFile(File);
+pub(crate) struct InFile {
+    file: File,
+    path: PathBuf,
+    syncs: Syncs,
+}
+
+/// The syncs that a journal in a file makes. It needs both.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Syncs {
+    pub(crate) file: bool,
+    pub(crate) directory: bool,
+}
 
 impl InFile {
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
-        File::options().read(true).append(true).create(true).open(path).map(Self)
+        Self::with_syncs(path, Syncs { file: true, directory: true })
+    }
+
+    pub(crate) fn with_syncs(path: &Path, syncs: Syncs) -> io::Result<Self> {
+        let file = File::options().read(true).append(true).create(true).open(path)?;
+        if let Some(directory) = path.parent().filter(|_| syncs.directory) {
+            File::open(directory)?.sync_all()?;
+            synced(directory)?;
+        }
+        Ok(Self { file, path: path.to_owned(), syncs })
     }
 }
 
@@ -112,20 +133,24 @@ impl Journal for InFile {
     const IS_REOPENED: bool = true;
 
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.0.write_all(bytes)
+        self.file.write_all(bytes)
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.0.sync_data()
+        if self.syncs.file {
+            self.file.sync_data()?;
+            synced(&self.path)?;
+        }
+        Ok(())
     }
 
     fn read(&mut self) -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        self.0.read_to_end(&mut bytes)?;
+        self.file.read_to_end(&mut bytes)?;
         Ok(bytes)
     }
 
     fn truncate(&mut self, length: usize) -> io::Result<()> {
-        self.0.set_len(length as u64)
+        self.file.set_len(length as u64)
     }
 }

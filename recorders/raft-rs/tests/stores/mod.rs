@@ -3,7 +3,7 @@
 pub(crate) mod journal;
 pub(crate) mod table;
 
-use journal::{InFile, InMemory, Threaded};
+use journal::{InFile, InMemory, Syncs, Threaded};
 use proofmark_raft_rs::{Simulation, StoreContext, StoreResult, on_all_processors};
 use raft::Config;
 use std::fs;
@@ -27,9 +27,9 @@ const EXPECTED: [(Bug, &str); 7] = [
 /// The file for the trace of a test that fails.
 const REPORT: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/store.jsonl");
 
-/// Returns a simulation of so many seeds, unless `PROOFMARK_SEEDS` is set.
+/// Returns a simulation of so many seeds.
 fn simulation(seeds: u64) -> Simulation {
-    Simulation::new().seeds(crate::seeds(seeds))
+    Simulation::new().seeds(seeds)
 }
 
 fn in_memory(bug: Option<Bug>) -> impl Fn(&StoreContext) -> StoreResult<TableStore<InMemory>> + Copy {
@@ -52,6 +52,34 @@ fn a_store_that_loses_unsynced_writes_raises_no_alarm() {
 #[test]
 fn a_store_that_waits_for_a_thread_and_a_file_raises_no_alarm() {
     simulation(4).assert_store(in_file(Duration::ZERO), &Config::default(), REPORT);
+}
+
+/// Returns the message with which a store in a file fails its test, if it does.
+fn failure_in_file(simulation: Simulation, syncs: Syncs) -> Option<String> {
+    let open = |context: &StoreContext| {
+        TableStore::open(InFile::with_syncs(&context.directory().join("journal"), syncs)?, Some(context), None)
+    };
+    let directory = tempfile::TempDir::new().unwrap();
+    let file = directory.path().join("raft.jsonl");
+    let result = catch_unwind(|| simulation.shrinking(false).assert_store(open, &Config::default(), file));
+    result.err().map(|failure| *failure.downcast().unwrap())
+}
+
+#[test]
+fn a_failure_is_found_in_a_store_that_omits_the_sync_of_its_file_or_its_directory() {
+    for syncs in [Syncs { file: false, directory: true }, Syncs { file: true, directory: false }] {
+        let report = failure_in_file(simulation(2).accept(["no-power-loss"]), syncs).expect("the store is broken");
+        assert!(report.contains("last_log_index is 0,") && report.contains("`synced` had not reported"), "{report}");
+    }
+}
+
+#[test]
+fn a_failure_is_reported_for_a_store_that_never_syncs_unless_its_test_accepts_that() {
+    let never = Syncs { file: false, directory: false };
+    let report = failure_in_file(simulation(1), never).expect("the test has a gap");
+    assert!(report.starts_with("incomplete: ") && report.ends_with(r#"`.accept(["no-power-loss"])`."#), "{report}");
+    assert_eq!(failure_in_file(simulation(1).accept(["no-power-loss"]), never), None);
+    assert_eq!(failure_in_file(simulation(1).without(["crash", "crash-in-call"]), never), None);
 }
 
 #[test]

@@ -109,6 +109,8 @@ impl<J: Journal> TableStore<J> {
 }
 
 impl<J: Journal> Store for TableStore<J> {
+    const LOSES_UNSYNCED_WRITES: bool = !J::IS_REOPENED;
+
     fn install_snapshot(&mut self, snapshot: &Snapshot) -> StoreResult {
         let mut batch = self.delete(..);
         if self.bug == Some(Bug::DeletesLogBeforeSnapshot) {
