@@ -2,17 +2,17 @@
 //! own.
 
 use proofmark_harness::corpus::{self, PinnedResult};
-use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::view::{AskedRun, StartView};
+use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Store;
 use proofmark_harness::testing::{drive, driver::Driver};
 use proofmark_harness::{cli, replay};
-use serde_json::{Value, json};
+use serde_json::{json, Value};
 use stateright::{Model, Property};
 use std::process::{self, Command, ExitCode};
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fs, thread};
 
@@ -96,7 +96,7 @@ fn registry(version: &str) -> Registry {
             .driver("wrong", "", || counter(Counter { claim: 2, ..SMALL }, |_| 0))
             .driver("idle", "", || counter(SMALL, |_| 0).exclude(|_| true))
             .driver("large", "", || counter(INFINITE, |_| 0))
-            .driver("sample", "", || counter(INFINITE, |_| 0).sample(100))
+            .driver("sample", "", || counter(INFINITE, |_| 0).sample(100).accept(["unused-option:walk_steps"]))
             .driver("endless", "", || counter(SMALL, |_| 0).walk_steps(u64::MAX)),
     }
 }

@@ -543,7 +543,7 @@ impl<M, C> Driver<M, C> {
     }
 
     /// Sets the number of steps of all random walks. By default they take as many as the tour, but at least 20,000 and
-    /// at most a million. A [`sample`](Self::sample) overrides this.
+    /// at most a million. A [`sample`](Self::sample) sets the steps itself, so both together are a gap.
     ///
     /// If the driver also generates actions, those walks take three quarters of the steps. The default is then four
     /// times as high, up to the same maximum. With `drive_state_machine!`, all steps are generated, and the default is
@@ -554,13 +554,15 @@ impl<M, C> Driver<M, C> {
     }
 
     /// Sets the size of the largest model that gets a tour. The default is a million transitions. A larger model gets
-    /// only walks, and is *incomplete* unless you ask for a [`sample`](Self::sample).
+    /// only walks, and is *incomplete* unless you ask for a [`sample`](Self::sample). So is a model whose tour needs
+    /// over 100 times as many steps.
     pub fn max_transitions(mut self, transitions: u32) -> Self {
         self.link.options.max_transitions = transitions.into();
         self
     }
 
-    /// Takes about this many steps in all, and passes even if the tour or the check of the model is not complete.
+    /// Takes about this many steps in all, and passes even if the tour is not complete. The safety properties of a
+    /// large model are then checked only in its first states. Any other property that stays undecided is a gap.
     ///
     /// `.sample(u64::MAX).time_limit(duration)` tests for a fixed time.
     ///

@@ -12,7 +12,7 @@ mod pins;
 mod process;
 #[path = "crash_points/reference.rs"]
 mod reference;
+mod sizes;
+mod twins;
 mod unusual_models;
 mod verdicts;
-#[path = "crash_points/warnings.rs"]
-pub(crate) mod warnings;

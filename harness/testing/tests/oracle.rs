@@ -270,13 +270,13 @@ fn link(case: &Case, logs: &Logs) -> Link {
         driver = driver.try_forbidden(move |&state| rows[state].forbidden.clone()).refuses_with("refused");
     }
 
-    if let Some(steps) = case.sample {
-        driver = driver.sample(steps);
-    }
     // Walks that cannot take a step give up only after many runs.
     let first_states = |initial| case.observe(only(initial), case.created(initial)).into_keys().collect::<Vec<_>>();
     let is_stuck = case.starts().into_keys().all(|initial| case.due(&first_states(initial)).is_empty());
-    driver = driver.walk_steps(if is_stuck { 0 } else { case.walk_steps });
+    driver = match case.sample {
+        Some(steps) => driver.sample(steps),
+        None => driver.walk_steps(if is_stuck { 0 } else { case.walk_steps }),
+    };
     Link::of(driver.threads(1).seed(case.seed).max_transitions(case.max_transitions))
 }
 

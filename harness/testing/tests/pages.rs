@@ -112,7 +112,7 @@ fn subject() {
         }
         "code" => _ = correct().assert_ok(),
         "code in a child" => _ = correct().child_process().assert_ok(),
-        "endless sample" => _ = correct().sample(u64::MAX).walk_steps(u64::MAX).assert_ok(),
+        "endless sample" => _ = correct().sample(u64::MAX).accept(["unused-option:walk_steps"]).assert_ok(),
         "endless code" => _ = correct().walk_steps(u64::MAX).assert_ok(),
         _ => println!("distinct states: {}", check!(lamps(true)).distinct_states),
     }

@@ -22,4 +22,10 @@ proofmark_child::gap_kinds! {
         "Reset the test's thread-locals in `create`. If they are the code's own, one instance affects the next.";
     HELD_BACK_TASKS = "held-back-tasks", Incomplete,
         "If the tasks may do their work earlier, select the action that waits with `internal_or_requested`.";
+    UNCHECKED_PROPERTY = "unchecked-property", Incomplete,
+        "Choose smaller constants, or raise the limit in the `Config` of `drive!`, such as `max_states`.";
+    UNUSED_OPTION = "unused-option", Vacuous,
+        "Remove the call, or change the test so that it applies.";
+    PARTIAL_PIN = "partial-pin", Vacuous,
+        "The pin no longer reaches the step that failed. If the model was changed to rule that out, remove the pin.";
 }

@@ -8,6 +8,7 @@
 //! | `kinds`, `generator` | the kinds of an action; generated actions, and how to get one again |
 //! | `roles`, `determinism` | what the user has said about the actions; whether the model repeats its answers |
 //! | `graph` | the model's states and transitions, by number |
+//! | `model_check` | the check of the model's own properties, and those that it leaves undecided |
 //! | `record`, `moves` | what happened in a run, and how often for each kind |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
 //! | `exact`, `filter` | the states that comparisons get, and the comparisons, which remove candidates |
@@ -18,6 +19,7 @@
 //! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
+//! | `tour_length` | the least number of steps that a tour needs |
 //! | `liveness`, `tally`, `progress`, `search` | the tour and the walks, and what they have covered or missed |
 //! | `transcript`, `divergence`, `shrink`, `pin`, `page` | a failure, for people and for files |
 //! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
@@ -45,6 +47,7 @@ mod last_words;
 mod liveness;
 mod machine;
 mod map;
+mod model_check;
 mod moves;
 mod page;
 mod panics;
@@ -66,6 +69,7 @@ pub mod test;
 #[cfg(test)]
 mod tests;
 mod thread_tags;
+mod tour_length;
 mod transcript;
 mod workers;
 
@@ -85,7 +89,6 @@ pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 
 use super::gaps::{self, Gap};
 use super::isolation::Journal;
-use super::search::ModelCheck;
 use super::set_once;
 use crate::Config;
 use crate::driver::{Coverage, Driver};
@@ -273,7 +276,7 @@ impl Link {
 
     /// Returns the verdict of a search that has found nothing wrong, and adds the accepted gaps to its coverage.
     fn judge_gaps(&self, gaps: &[Gap], coverage: &mut Coverage) -> Verdict {
-        if let Some(reason) = self.code.refusals.unnamed() {
+        if let Some(reason) = self.code.panics.unexplained().or_else(|| self.code.refusals.unnamed()) {
             return Verdict::Incomplete(reason);
         }
         // A test of crash points first tries its faults, since a violation comes before a gap.
@@ -298,18 +301,16 @@ impl Link {
         self.code.validate()?;
         self.roles.validate()?;
         let mut paths = Vec::new();
-        let mut pin_reservations = Vec::new();
+        let mut pin_gaps = Vec::new();
         for file in &self.options.pins {
-            if let Some(verdict) = pin::judge(self, file, &mut paths, &mut pin_reservations, watch)? {
+            if let Some(verdict) = pin::judge(self, file, &mut paths, &mut pin_gaps, watch)? {
                 return Ok(Outcome { paths, ..Outcome::without_search(verdict) });
             }
         }
 
         let mut outcome = self.explore_and_test(watch)?;
         paths.append(&mut outcome.paths);
-        if !matches!(outcome.verdict, Verdict::WrongModel) {
-            outcome.coverage.reservations.extend(pin_reservations);
-        }
+        outcome.gaps.append(&mut pin_gaps);
         Ok(Outcome { paths, ..outcome })
     }
 
@@ -353,8 +354,8 @@ impl Link {
     /// Takes short walks through the first part of a graph, unless that allows a tour or the limits leave no step.
     fn walk_early(&self, graph: Graph, max_memory: &MemoryLimit, watch: &dyn Watch) -> Result<Option<Outcome>, String> {
         let Options { sample, walk_steps, timeout, .. } = self.options;
-        let steps =
-            sample.or(walk_steps).map_or(EARLY_STEPS, |steps| EARLY_STEPS.min(steps / u64::from(EARLY_DIVISOR)));
+        let usual = EARLY_STEPS.min(graph.affordable_steps() / u64::from(EARLY_DIVISOR));
+        let steps = sample.or(walk_steps).map_or(usual, |steps| usual.min(steps / u64::from(EARLY_DIVISOR)));
         if graph.allows_tour() || steps == 0 {
             return Ok(None);
         }
@@ -364,7 +365,7 @@ impl Link {
         early.options.walk_steps = None;
         early.options.timeout = timeout.map(|timeout| timeout / EARLY_DIVISOR);
         let max_states = &mut early.config.options.max_states;
-        *max_states = max_states.map(|stated| stated.min(graph.states().len() as u64));
+        *max_states = Some(max_states.unwrap_or(u64::MAX).min(graph.states().len() as u64));
         early.test(graph, max_memory, &Spent::default(), watch).map(Some)
     }
 
@@ -380,7 +381,7 @@ impl Link {
 
         let mut options = self.config.options.clone();
         max_memory.apply_to(&mut options);
-        let model = self.check_model(&graph, options, watch)?;
+        let (model, unchecked) = model_check::check(self, &graph, options, watch)?.unzip();
         let mut model_cut = None;
         if let Some(judgement) = &model {
             match judgement.verdict {
@@ -400,7 +401,8 @@ impl Link {
             Some(judgement) => gaps.extend(super::verdict::gaps(judgement, &|name| self.model.trusts_boundary(name))),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
         }
-        coverage.reservations.extend(self.unused_statements(model.is_some()));
+        gaps.extend(unchecked.into_iter().flatten());
+        gaps.extend(self.unused_options());
         if let Some(cut) = model_cut {
             let reason = format!("the check of the model's own properties was cut short: {cut}");
             if matches!(verdict, Verdict::Conforms) && self.options.sample.is_none() {
@@ -425,21 +427,27 @@ impl Link {
         pin::replay(self, saved, watch)
     }
 
-    /// Returns a reservation for each thing that the user has stated without effect.
-    fn unused_statements(&self, has_checked_model: bool) -> Vec<String> {
-        let mut unused = Vec::new();
-        // A machine has a default of its own.
-        if self.options.sample.is_some() && self.options.walk_steps.is_some() && self.code.machine.is_none() {
-            unused.push("`walk_steps`, which `sample` overrides".to_owned());
+    /// Returns a gap for each option that the user has stated, and that cannot have an effect.
+    fn unused_options(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        let mut add = |name: &str, reason: &str| {
+            gaps.push(gaps::UNUSED_OPTION.gap_of(name, format!("`{name}` has no effect, since {reason}")));
+        };
+        let is_simulated = self.code.machine.is_some();
+
+        // On a machine, it also sets the length of the long walk.
+        if self.options.sample.is_some() && self.options.walk_steps.is_some() && !is_simulated {
+            add("walk_steps", "`sample` sets the number of steps");
         }
-        if self.options.child_process && Journal::get().is_none() {
-            unused.push("`child_process`, since the runs were not started by `Driver::assert_ok`".to_owned());
+        if self.options.child_process && (is_simulated || Journal::get().is_none()) {
+            add("child_process", "only `Driver::assert_ok` starts a child");
         }
-        if !has_checked_model {
-            let options = self.config.options_of_search();
-            unused.extend(options.map(|name| format!("`Config::{name}`, which concerns only the model's properties")));
+        if !self.checks_model() {
+            for name in self.config.options_of_search() {
+                add(&format!("Config::{name}"), "it concerns the check of the model, which has no properties");
+            }
         }
-        unused.iter().map(|statement| format!("not used: {statement}")).collect()
+        gaps
     }
 
     /// Returns the number of transitions up to which the model is searched before the runs.
@@ -456,30 +464,6 @@ impl Link {
     /// Returns whether the model has anything of its own to check.
     fn checks_model(&self) -> bool {
         !self.model.claims().is_empty() || self.model.forbids_deadlock() || !self.config.expected_failures.is_empty()
-    }
-
-    fn check_model(
-        &self,
-        graph: &Graph,
-        mut options: proofmark_check::Options,
-        watch: &dyn Watch,
-    ) -> Result<Option<Judgement>, String> {
-        let expected = &self.config.expected_failures;
-        if !self.checks_model() {
-            return Ok(None);
-        }
-        // The model may be infinite.
-        if !graph.is_whole() {
-            options.max_states.get_or_insert(graph.states().len() as u64);
-        }
-
-        let model = Arc::new(self.model.clone());
-        let check = ModelCheck {
-            name: &self.name,
-            file: self.model.file().unwrap_or(self.place.file()),
-            search: &|options| proofmark_check::check(&model, |_| true, options, watch),
-        };
-        check.judge(&options, expected).map(Some)
     }
 }
 

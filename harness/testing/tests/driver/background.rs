@@ -3,13 +3,13 @@
 use super::log::Action::{self, Sync};
 use super::log::{Code, Log, Records, correct, fails_with, gaps, performing, steps, with_effect, without_create};
 use super::machine::Machine;
-use super::warnings::warns;
+use super::process::passes_alone;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Model;
 use std::cell::Cell;
 use std::panic::catch_unwind;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread;
 use std::time::Duration;
@@ -314,7 +314,7 @@ fn a_task_panics_on_a_runtime_that_existed_before() {
 
 #[test]
 fn the_panic_of_another_test_blames_no_run() {
-    warns("no step of Log reproduces the panic: this is expected", || {
+    passes_alone(|| {
         for name in ["another::test", "pool-of-another-test"] {
             let (start, started) = mpsc::channel();
             let other = thread::Builder::new().name(name.to_owned()).spawn(move || {
@@ -332,6 +332,70 @@ fn the_panic_of_another_test_blames_no_run() {
             });
             assert_eq!(driver.assert_ok().taken, 28);
         }
+    });
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_detached_thread_that_panics_after_the_drop_fails_its_run() {
+    passes_alone(|| {
+        let create = |_: &Records| {
+            let (jobs, queue) = mpsc::channel();
+            thread::spawn(move || assert!(!queue.iter().collect::<Vec<_>>().contains(&Sync), "bad summary"));
+            Ok((Code::default(), jobs))
+        };
+        let driver = drive!(Log).create(create).walk_steps(100).perform(|(code, jobs), &action, step| {
+            code.apply(action);
+            jobs.send(action)?;
+            step.returns(code.records, |model| *model.after)
+        });
+        // A thread that is very late has no steps.
+        let message = fails_with(driver, "Log ");
+        assert!(message.contains("bad summary") && message.contains(".accept_panic("), "{message}");
+    });
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_panic_that_no_run_reproduces_counts_if_its_thread_is_the_codes_own() {
+    // The first run starts a worker. It fails during the second one, and then ends or lives on like that of a pool.
+    fn late(lives_on: bool) -> Driver<Log, Code> {
+        let worker = Mutex::new(None);
+        let runs = AtomicUsize::new(0);
+        without_create().threads(1).create(move |_| {
+            let mut worker = worker.lock().unwrap();
+            match runs.fetch_add(1, Relaxed) {
+                0 => {
+                    let (jobs, queue) = mpsc::channel::<mpsc::Sender<()>>();
+                    let work = move || {
+                        for _reply in queue {
+                            if catch_unwind(|| panic!("late job")).is_err() && !lives_on {
+                                return;
+                            }
+                        }
+                    };
+                    *worker = Some((jobs, Some(thread::spawn(work))));
+                }
+                1 => {
+                    let (jobs, thread) = worker.as_mut().unwrap();
+                    let (reply, done) = mpsc::channel();
+                    jobs.send(reply)?;
+                    done.recv().unwrap_err();
+                    if !lives_on {
+                        thread.take().unwrap().join().unwrap();
+                    }
+                }
+                _ => {}
+            }
+            Ok(Code::default())
+        })
+    }
+
+    passes_alone(|| {
+        let start = "Log is incomplete: a thread of the code has panicked after its run, but no run reproduces that";
+        assert!(fails_with(late(false), start).contains("late job"));
+        late(false).accept_panic("late job").assert_ok();
+        late(true).assert_ok();
     });
 }
 

@@ -167,8 +167,9 @@ fn a_pin_that_cannot_be_generated_says_why() {
 
 #[test]
 fn generated_actions_have_their_roles() {
-    let refusing =
-        driver(never).try_forbidden(|_| [Action::Pop]).refuses_with("empty").walk_steps(0).assert_ok().refused;
+    let without_walks = || driver(never).try_forbidden(|_| [Action::Pop]).refuses_with("empty").walk_steps(0);
+    fails_with(without_walks(), "Machine is vacuous: `generate` has no effect");
+    let refusing = without_walks().accept(["unused-option:generate"]).assert_ok().refused;
     let only_pops = listed(model(), never).try_forbidden(|_| [Action::Pop]).refuses_with("empty");
     let only_pops = only_pops.generate(|_| Just(Action::Pop)).assert_ok();
     assert!(only_pops.refused >= refusing + only_pops.generated, "{only_pops}");

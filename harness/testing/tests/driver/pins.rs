@@ -1,6 +1,6 @@
 //! Saved failures as regression tests.
 
-use super::log::{Action, correct, fails_with, lossy, steps, with_effect};
+use super::log::{Action, correct, fails_with, gaps, lossy, steps, with_effect};
 use super::machine::Machine;
 use proofmark_testing::drive;
 use std::fs;
@@ -56,7 +56,7 @@ fn a_pin_whose_steps_are_gone_is_vacuous() {
 }
 
 #[test]
-fn a_disabled_step_means_fixed_but_a_missing_action_does_not() {
+fn a_disabled_step_is_a_gap_but_a_missing_action_cannot_be_accepted() {
     // The code fails at its third step.
     let test = |model: Machine<u8, char>| {
         drive!(model).create(|_| Ok(())).perform(|(), _, step| step.returns(0, |model| model.after / 3)).walk_steps(0)
@@ -68,8 +68,8 @@ fn a_disabled_step_means_fixed_but_a_missing_action_does_not() {
     let with_guard = Machine::new(|_| vec!['a'], up_to_two);
     let not_listed = Machine::new(|&count| if count < 2 { vec!['a'] } else { Vec::new() }, up_to_three);
     for fixed in [with_guard, not_listed] {
-        let coverage = test(fixed).pin_file(&file).assert_ok();
-        assert!(coverage.to_string().contains("in part: the model now disables step 3, 'a'"), "{coverage}");
+        let reasons = gaps(test(fixed).pin_file(&file)).concat();
+        assert!(reasons.ends_with("in part: the model now disables step 3, 'a'"), "{reasons}");
     }
 
     let renamed = Machine::new(|_| vec!['b'], up_to_three);

@@ -79,7 +79,7 @@ fn an_exit_in_drop_is_shrunk_and_hides_no_earlier_failure() {
 }
 
 /// Calls a function in a process that runs only the current test.
-fn in_own_process(function: fn()) -> Output {
+pub(super) fn in_own_process(function: fn()) -> Output {
     const VARIABLE: &str = "PROOFMARK_TEST_IS_ALONE";
     if env::var_os(VARIABLE).is_some() {
         function();
@@ -87,8 +87,18 @@ fn in_own_process(function: fn()) -> Output {
     }
     let directory = tempfile::tempdir().unwrap();
     let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "1");
+    command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "1").env_remove("RUST_TEST_NOCAPTURE");
     command.current_dir(&directory).output().unwrap()
+}
+
+/// Runs the current test in a process of its own, and requires that it passes without a visible warning.
+#[track_caller]
+pub(super) fn passes_alone(test: fn()) {
+    let output = in_own_process(test);
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{}{errors}", String::from_utf8_lossy(&output.stdout));
+    // A slow machine may add notes about the progress.
+    assert!(!errors.contains("panic") && !errors.contains("warning"), "{errors}");
 }
 
 /// Requires that a process has failed with this report, and returns the text after it.

@@ -85,7 +85,7 @@ fn comparisons_see_the_variable_that_equality_omits() {
             .agree(|code, model| model.equals("previous", code.omitted, |state| state.omitted))
     };
     assert_eq!(correct().assert_ok().taken, 4);
-    assert!(!correct().max_transitions(1).sample(100).assert_ok().is_complete);
+    assert!(!correct().max_transitions(1).sample(100).accept(["unused-option:walk_steps"]).assert_ok().is_complete);
 
     // The first of all equal states has a 0 there.
     let constant = register().perform(|_, _, step| step.returns(0, |model| model.after.omitted));

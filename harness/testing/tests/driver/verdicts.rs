@@ -1,11 +1,14 @@
 //! A test passes only if it has tested what it claims.
 
-use super::log::{Code, Log, correct, fails_with, steps, uncompared_lossy};
+use super::log::{Code, Log, correct, fails_with, gaps, steps, uncompared_lossy};
+use super::machine::Machine;
 use crate::models::{Counter, Lamps, Lit, failure};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Property;
 use proofmark_testing::{Adapted, Config, drive};
+use std::process::Command;
 use std::time::Duration;
+use std::{env, thread};
 
 #[test]
 fn correct_code_takes_every_transition() {
@@ -72,13 +75,12 @@ fn counter(boundary: u64, increment: u64) -> Driver<Counter, u64> {
             Ok(())
         })
         .agree(|count, model| model.equals("count", *count, |count| *count))
-        .walk_steps(100)
 }
 
 #[test]
 fn a_model_without_an_end_passes_only_as_a_sample() {
     let endless = || counter(u64::MAX, 1).max_transitions(1_000);
-    fails_with(endless(), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
+    fails_with(endless().walk_steps(100), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
 
     let coverage = endless().sample(500).assert_ok();
     assert!(coverage.steps >= 500);
@@ -99,11 +101,11 @@ fn a_limit_makes_the_result_incomplete() {
 
 #[test]
 fn the_boundary_is_not_crossed_and_blames_no_code() {
-    let coverage = counter(5, 1).assert_ok();
+    let coverage = counter(5, 1).walk_steps(100).assert_ok();
     assert_eq!(coverage.taken, 5);
     assert_eq!(coverage.reservations, ["not requested: 1 step that leaves the boundary"]);
 
-    let racing = counter(5, 10).internal_or_requested(|()| true);
+    let racing = counter(5, 10).internal_or_requested(|()| true).walk_steps(100);
     let message = fails_with(racing, "Counter is incomplete: `count` disagrees with the model");
     assert!(message.contains("unless the code has left the boundary"), "{message}");
 }
@@ -115,8 +117,62 @@ fn endless_internal_steps_are_incomplete() {
 }
 
 #[test]
-fn a_statement_without_effect_is_named() {
-    assert_eq!(correct().sample(500).assert_ok().reservations, ["not used: `walk_steps`, which `sample` overrides"]);
+fn an_option_without_effect_is_a_gap() {
+    assert_eq!(gaps(correct().sample(500)), ["`walk_steps` has no effect, since `sample` sets the number of steps"]);
+    // The command line and this helper run the link themselves.
+    assert!(gaps(correct().child_process()).concat().starts_with("`child_process` has no effect"));
+
+    let unchecked = Machine::new(|_| vec![()], |&is_on: &bool, ()| Some(!is_on));
+    let limited = drive!(unchecked, Config::new().time_limit(Duration::from_secs(1)))
+        .create(|_| Ok(false))
+        .perform(|is_on, (), step| step.returns(std::mem::replace(is_on, !*is_on), |model| *model.before));
+    assert!(gaps(limited.walk_steps(10)).concat().starts_with("`Config::time_limit` has no effect"));
+}
+
+/// Returns a sample of a model that is larger than the graph of that sample.
+fn sample_of(model: Machine<u32, u32>, config: Config) -> Driver<Machine<u32, u32>, u32> {
+    drive!(model, config).create(|_| Ok(0)).sample(50).perform(|sum, addend, step| {
+        *sum += addend;
+        step.returns(*sum, |model| *model.after)
+    })
+}
+
+#[test]
+fn a_sample_checks_more_of_the_model_for_a_goal() {
+    let model =
+        || Machine::new(|&sum| if sum < 600 { (1..=20).collect() } else { Vec::new() }, |sum, by| Some(sum + by));
+    assert!(gaps(sample_of(model().eventually(|&sum| sum >= 600), Config::new())).is_empty());
+    fails_with(sample_of(model().eventually(|&sum| sum > 600), Config::new()), "Machine violates `goal`");
+}
+
+#[test]
+fn a_property_that_a_sample_leaves_undecided_is_a_gap() {
+    let endless = || Machine::new(|_| vec![1], |sum: &u32, by: u32| Some(sum + by)).always(|_| true);
+    let reasons = |model, config| gaps(sample_of(model, config).max_transitions(200)).concat();
+    assert_eq!(reasons(endless(), Config::new()), "");
+
+    let of_goal = reasons(endless().eventually(|&sum| sum == u32::MAX), Config::new());
+    assert!(of_goal.starts_with("the check of the model has not decided `goal`"), "{of_goal}");
+    let of_time = reasons(endless(), Config::new().time_limit(Duration::ZERO));
+    assert!(of_time.starts_with("the check of the model has not decided `invariant`"), "{of_time}");
+}
+
+#[test]
+fn the_variable_for_the_time_cannot_shorten_a_sample() {
+    const VARIABLE: &str = "PROOFMARK_TIME_LIMIT";
+    if env::var_os(VARIABLE).is_none() {
+        let mut command = Command::new(env::current_exe().unwrap());
+        let output =
+            command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "200ms").output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+        return;
+    }
+    let toggle = Machine::new(|_| vec![()], |&is_on: &bool, ()| Some(!is_on));
+    let driver = drive!(toggle).create(|_| Ok(())).perform(|(), (), step| step.returns(true, |_| true));
+    let message = failure(|| driver.sample(1 << 60).assert_ok());
+    // On a busy machine, the time may be over before the sample has tested anything.
+    let is_cut = message.starts_with("Machine is incomplete: PROOFMARK_TIME_LIMIT ended the sample after");
+    assert!(is_cut || message.starts_with("Machine is vacuous"), "{message}");
 }
 
 #[test]

@@ -61,14 +61,20 @@ impl Candidates {
         self.all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state)))
     }
 
+    /// Returns the state whose requests are exactly those of the run, if there is one.
+    pub(super) fn sole_state(&self, graph: &Graph) -> Option<StateId> {
+        match self.all[..] {
+            [only] if !graph.roles.has(Role::InternalOnDemand) => Some(only.state),
+            _ => None,
+        }
+    }
+
     /// Lists the actions that can be requested whichever state the code is in. For any other, correct code could do
     /// anything. The order depends only on the set of states.
     pub(super) fn requests(&mut self, graph: &RunGraph<'_>, requests: &mut Vec<ActionId>) {
         requests.clear();
-        if let [only] = self.all[..]
-            && !graph.roles.has(Role::InternalOnDemand)
-        {
-            requests.extend_from_slice(graph.requests_of(only.state));
+        if let Some(state) = self.sole_state(graph) {
+            requests.extend_from_slice(graph.requests_of(state));
             return;
         }
 
@@ -135,7 +141,7 @@ impl Candidates {
                 let edges = offer(graph, candidate.state, &mut self.seen);
                 self.doubts.requested.extend(edges.into_iter().filter_map(id_if_requested));
             } else {
-                self.doubts.requested.extend(graph.edges_of(candidate.state).iter().find_map(id_if_requested));
+                self.doubts.requested.extend(graph.edge_of(candidate.state, request).map(|edge| edge.id));
             }
         }
     }

@@ -7,7 +7,7 @@ use super::generator::{self, Wanted};
 use super::graph::{ActionId, Graph, Growth, Listings, RunGraph};
 use super::kinds::kind_name;
 use super::panics;
-use super::plan::{CHANGED_ARGUMENTS, Plan, Planner, is_same};
+use super::plan::{CHANGED_ARGUMENTS, Plan, Planner, Requests, is_same};
 use super::record::{Record, Visit};
 use super::swarm::Swarm;
 use fastrand::Rng;
@@ -48,12 +48,17 @@ impl<'a> Chooser<'a> {
         let key = candidates.key(graph);
         let mut visit = Visit { key, state: candidates.all[0].state, requests: 0, chosen: None };
         if !graph.is_lazy() {
-            candidates.requests(graph, &mut self.requests);
-            visit.requests = self.requests.len() as u32;
+            let (requests, index) = if let Some(state) = candidates.sole_state(graph) {
+                (graph.requests_of(state), graph.index_of(state))
+            } else {
+                candidates.requests(graph, &mut self.requests);
+                (&self.requests[..], None)
+            };
+            visit.requests = requests.len() as u32;
             if !is_cancelled {
-                visit.chosen = self.planner.next(graph, key, visit.state, &self.requests);
+                visit.chosen = self.planner.next(graph, key, visit.state, Requests { all: requests, index });
             }
-            return (visit, visit.chosen.map(|index| self.requests[index as usize]));
+            return (visit, visit.chosen.map(|chosen| requests[chosen as usize]));
         }
 
         let request = if is_cancelled {
@@ -92,7 +97,7 @@ impl<'a> Chooser<'a> {
         };
         let mut open = listed.clone();
         let request = loop {
-            let proposed = open[planner.next(graph, visit.key, visit.state, &open)? as usize];
+            let proposed = open[planner.next(graph, visit.key, visit.state, Requests::of(&open))? as usize];
             if is_request(graph, proposed) {
                 break proposed;
             }

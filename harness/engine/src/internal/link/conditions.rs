@@ -12,7 +12,7 @@ use std::time::Duration;
 pub(super) struct Conditions {
     /// Whether each run gets a new thread, since the code keeps state in thread-locals.
     pub(super) needs_new_threads: bool,
-    /// The time that each run gives other threads to panic, before it drops the code.
+    /// The time that each run gives other threads to panic, both before and after it drops the code.
     pub(super) wait_for_threads: Duration,
     /// The place of the stray panics that count as those of the current run.
     pub(super) adopted: Option<String>,

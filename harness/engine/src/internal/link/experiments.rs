@@ -11,7 +11,6 @@ use super::run::{Context, Finished, Job};
 use super::thread_tags::{self, Stray};
 use super::workers::{self, Control};
 use crate::internal::steps::plain;
-use std::io::{self, Write as _};
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -86,8 +85,8 @@ impl Round<'_> {
         (0..THREAD_TRIALS).all(|_| self.failure_of(&[last.job]).is_none() && self.failure_of(&of_thread).is_some())
     }
 
-    /// Returns a run that causes a stray panic, or else prints a warning. The job `witness` was the first to end after
-    /// a stray, so the search starts there.
+    /// Returns a run that causes a stray panic, or else notes the panic if its thread is the code's own. The job
+    /// `witness` was the first to end after a stray, so the search starts there.
     fn investigate(&mut self, stray: &Stray, witness: usize) -> Option<Finished> {
         let link = &self.context.link;
         if link.code.panics.accepts(&stray.text) || !self.context.conditions().investigated.insert(stray.place.clone())
@@ -115,9 +114,10 @@ impl Round<'_> {
         self.context.conditions().wait_for_threads = Duration::ZERO;
         self.context.conditions().adopted = None;
 
-        // libtest would drop the text of `eprintln!` if the test passes.
-        let warning = format!("warning: a thread has panicked, but no step of {} reproduces the panic", link.name);
-        let _ = writeln!(io::stderr(), "{warning}: {}", plain(&stray.text));
+        if !stray.tag_if_ended().is_some_and(|tag| link.code.panics.adopt(tag, &stray.text)) {
+            let text = plain(&stray.text);
+            eprintln!("note: no step of {} reproduces this panic, so it may be another test's: {text}", link.name);
+        }
         None
     }
 

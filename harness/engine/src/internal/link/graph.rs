@@ -3,23 +3,27 @@
 //! All runs share the graph of a model that is small enough for a tour. Otherwise each run has a graph of its own, which
 //! grows along its path.
 
+mod index;
 mod of_run;
 
+pub(super) use index::Index;
 pub(super) use of_run::{Growth, Listings, RunGraph};
 
 use super::determinism::Order;
 use super::kinds::{Kind, MAX_KINDS, kind_names};
 use super::roles::{Roles, Usage};
+use foldhash::fast::FixedState;
 use of_run::Chain;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
 use proofmark_vocabulary::Model;
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
@@ -39,6 +43,8 @@ pub(super) struct Graph {
     /// The IDs of the actions. It is empty for a chain of generated actions, each of which gets a new ID.
     actions: Distinct<Unhashed>,
     facts: Vec<ActionFacts>,
+    /// The IDs of the actions by the fingerprints of their texts, once a run has needed them.
+    by_text: OnceLock<HashMap<u64, ActionId, FixedState>>,
     pub(super) kinds: Vec<Kind>,
     pub(super) edges: Vec<Edge>,
     /// The actions of the edges that are requests. Each step reads all those of a state, so they are stored compactly.
@@ -60,6 +66,7 @@ struct Node {
     edges: Option<Range<EdgeId>>,
     /// The state's part of [`Graph::requests`].
     requests: Range<u32>,
+    index: Option<Box<Index>>,
     is_inside: bool,
     /// The last edge of a shortest path to here.
     parent: Option<EdgeId>,
@@ -147,6 +154,7 @@ impl Graph {
             nodes: Vec::new(),
             actions: Distinct::of([]),
             facts: Vec::new(),
+            by_text: OnceLock::new(),
             kinds: Vec::new(),
             edges: Vec::new(),
             requests: Vec::new(),
@@ -309,8 +317,23 @@ impl Graph {
         &self.requests[range.start as usize..range.end as usize]
     }
 
+    /// Returns the index of a state's edges and requests, if it has many.
+    pub(super) fn index_of(&self, state: StateId) -> Option<&Index> {
+        self.nodes[state as usize].index.as_deref()
+    }
+
+    /// Returns the default limit on the steps of walks without a tour. Each step lists all actions of its state.
+    pub(super) fn affordable_steps(&self) -> u64 {
+        let expanded = self.nodes.iter().filter(|node| node.is_inside && node.edges.is_some()).count();
+        let width = (self.edges.len() / expanded.max(1)).max(1);
+        (MAX_LISTED_ACTIONS / width as u64).max(MIN_AFFORDABLE_STEPS)
+    }
+
     /// Returns the edge of an action in a state.
     pub(super) fn edge_of(&self, state: StateId, action: ActionId) -> Option<&Edge> {
+        if let Some(index) = self.index_of(state) {
+            return index.edge(action).map(|id| &self.edges[id as usize]);
+        }
         // The edges of earlier requests come earlier, so at least that many edges need not be read.
         let earlier = self.requests_of(state).iter().position(|&request| request == action).unwrap_or(0);
         self.edges_of(state)[earlier..].iter().find(|edge| edge.action == action)
@@ -392,7 +415,9 @@ impl Graph {
         for id in ignored {
             self.add_edge(from, id, from, Status::Ignored);
         }
-        self.assign_edges(from, first, first_request)
+        let edges = self.assign_edges(from, first, first_request);
+        self.nodes[from as usize].index = Index::of(self, from);
+        edges
     }
 
     /// Gives a state the edges and the requests from these on.
@@ -400,6 +425,7 @@ impl Graph {
         let edges = first..self.edges.len() as EdgeId;
         self.nodes[from as usize].edges = Some(edges.clone());
         self.nodes[from as usize].requests = first_request..self.requests.len() as u32;
+        self.nodes[from as usize].index = None;
         edges
     }
 
@@ -459,7 +485,7 @@ impl Graph {
         if id as usize == self.nodes.len() {
             let is_inside = self.growth.is_unbounded || self.model.within_boundary(self.state(id));
             let edges = if is_inside { None } else { Some(0..0) };
-            self.nodes.push(Node { edges, requests: 0..0, is_inside, parent: None });
+            self.nodes.push(Node { edges, requests: 0..0, index: None, is_inside, parent: None });
         }
         id
     }
@@ -526,6 +552,9 @@ impl Debug for Unhashed {
 
 /// Length that a shorter text counts as, for the cost of computing its state.
 const MIN_TEXT_BYTES: usize = 32;
+/// Number of actions that walks without a tour list by default, and the number of steps that they get in any case.
+const MAX_LISTED_ACTIONS: u64 = 10_000_000;
+const MIN_AFFORDABLE_STEPS: u64 = 100;
 /// Number of edges between two reports of progress.
 const REPORT_EDGES: u64 = 1 << 14;
 /// Bounds on the number of edges between two readings of the memory. States can be large.

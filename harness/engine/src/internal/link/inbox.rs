@@ -4,6 +4,7 @@
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
+use proofmark_child::internal::lock;
 use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -11,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write as _};
 use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 /// The treatment of panics in all runs of a link.
 #[derive(Clone, Default)]
@@ -24,6 +25,10 @@ pub(crate) struct Policy {
     printed: Arc<Mutex<BTreeSet<String>>>,
     /// Whether the panics at each place are those of a task. It takes milliseconds to read a backtrace.
     is_of_task: Arc<Mutex<BTreeMap<String, bool>>>,
+    /// The tags that the runs have given to the code's threads.
+    tags: Arc<Mutex<BTreeSet<u64>>>,
+    /// The first panic that has ended one of those threads after its run, and that no run reproduces.
+    unexplained: Arc<OnceLock<String>>,
 }
 
 /// The panics of a run that have not been judged yet.
@@ -70,6 +75,28 @@ impl Policy {
         self.accepted.iter().any(|part| text.contains(part))
     }
 
+    pub(super) fn note_tag(&self, tag: u64) {
+        lock(&self.tags).insert(tag);
+    }
+
+    /// Notes the panic of an ended thread, and returns true, if its tag is that of one of the link's runs.
+    pub(super) fn adopt(&self, tag: u64, text: &str) -> bool {
+        let is_own = lock(&self.tags).contains(&tag);
+        if is_own {
+            self.unexplained.get_or_init(|| text.to_owned());
+        }
+        is_own
+    }
+
+    /// Returns the reason why the test cannot pass, with advice, if it has [adopted](Self::adopt) a panic.
+    pub(super) fn unexplained(&self) -> Option<String> {
+        let text = self.unexplained.get()?;
+        Some(format!(
+            "a thread of the code has panicked after its run, but no run reproduces that\n  {text}\n\
+             To get the steps, make the drop of the code wait for its threads. {ADVICE}"
+        ))
+    }
+
     /// Returns whether a panic that is not accepted has ended a task or a thread, on which the code may depend.
     fn is_fatal(&self, panic: &Panic) -> bool {
         if self.accepts(&panic.text) {
@@ -105,6 +132,10 @@ impl Inbox {
             is_closing: AtomicBool::new(false),
             is_winding_down: AtomicBool::new(false),
         })
+    }
+
+    pub(super) fn policy(&self) -> &Policy {
+        &self.policy
     }
 
     /// Adds a panic of the calling thread.

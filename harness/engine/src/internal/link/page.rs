@@ -1,7 +1,7 @@
 //! A failed run as the page of its test.
 
 use super::divergence::Divergence;
-use super::transcript::{Failure, Rule, TranscriptStep};
+use super::transcript::{Failure, OMITTED_STATE, Rule, TranscriptStep};
 use crate::internal::page::{Compared, Page, Place, Scene, Section, Step, Value};
 use proofmark_child::internal::panic_text::line_in;
 
@@ -49,7 +49,7 @@ impl Divergence {
         let whole = compared.pop();
         let differences = &self.failure.allowed.first()?.differences;
         let or_absent = |value: &Option<Value>| value.clone().unwrap_or_else(|| "absent".into());
-        compared.extend(differences.iter().map(|change| Compared {
+        compared.extend(differences.iter().take(MAX_DIFFERENCES).map(|change| Compared {
             name: change.path.clone(),
             code: or_absent(&change.before),
             expected: vec![or_absent(&change.after)],
@@ -66,7 +66,9 @@ impl Divergence {
 /// Adds the model's steps for a request. The last one gets the values that were compared.
 fn add_request(steps: &mut Vec<Step>, request: &TranscriptStep) {
     for (taken, scene) in request.moves.iter().zip(&request.scenes) {
-        steps.push(Step { scene: scene.clone(), ..Step::from(taken) });
+        let mut step = Step { scene: scene.clone(), ..Step::from(taken) };
+        step.state.take_if(|state| matches!(state, Value::Text(text) if text == OMITTED_STATE));
+        steps.push(step);
     }
     if request.moves.is_empty()
         && let Some(action) = &request.request
@@ -88,3 +90,6 @@ pub fn place_at_end(message: &str) -> Option<Place> {
     let (file, line) = line_in(place)?;
     Some(Place { file: file.to_owned(), line: Some(line) })
 }
+
+/// Number of the differing fields that a page lists. A section has the code's whole value.
+const MAX_DIFFERENCES: usize = 100;

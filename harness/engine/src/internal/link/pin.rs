@@ -10,6 +10,7 @@ use super::run::{Context, Mode};
 use super::shrink::run_at_each_pace;
 use super::transcript::{Rule, Transcript};
 use super::{Link, Verdict};
+use crate::internal::gaps::{Gap, PARTIAL_PIN};
 use crate::internal::store::read_pin;
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_check::internal::debug_line;
@@ -40,21 +41,22 @@ pub enum Replay {
     Interrupted,
 }
 
-/// Repeats a pinned failure, and returns a verdict unless it passes. Then it is added to `paths`, and to
-/// `reservations` if it was replayed only in part.
+/// Repeats a pinned failure, and returns a verdict unless it passes. Then it is added to `paths`, and to `gaps` if
+/// it was replayed only in part.
 pub(super) fn judge(
     link: &Link,
     file: &Path,
     paths: &mut Vec<machine::Path>,
-    reservations: &mut Vec<String>,
+    gaps: &mut Vec<Gap>,
     watch: &dyn Watch,
 ) -> Result<Option<Verdict>, String> {
     let replayed = read_pin(file).and_then(|saved| replay(link, &saved, watch));
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
         Replay::Passes { path, disabled, .. } => {
-            reservations.extend(
-                disabled.map(|clause| format!("the pin {} was replayed only in part: {clause}", file.display())),
-            );
+            if let Some(clause) = disabled {
+                let reason = format!("the pin {} was replayed only in part: {clause}", file.display());
+                gaps.push(PARTIAL_PIN.gap_of(&file.file_stem().unwrap_or_default().to_string_lossy(), reason));
+            }
             paths.push(path);
             None
         }

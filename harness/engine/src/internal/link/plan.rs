@@ -1,7 +1,7 @@
 //! Chooses the requests of a run.
 
 use super::generator::{self, Origin};
-use super::graph::{ActionId, Graph, StateId};
+use super::graph::{ActionId, Graph, Index, StateId};
 use super::kinds::kind_name;
 use super::map::{Hop, Map};
 use fastrand::Rng;
@@ -52,6 +52,64 @@ impl Plan {
     }
 }
 
+/// The actions that can be requested at a position.
+#[derive(Clone, Copy)]
+pub(super) struct Requests<'a> {
+    pub(super) all: &'a [ActionId],
+    /// Their index, if they are those of one state that has many. It makes the choices faster, but changes none.
+    pub(super) index: Option<&'a Index>,
+}
+
+impl<'a> Requests<'a> {
+    pub(super) fn of(all: &'a [ActionId]) -> Self {
+        Self { all, index: None }
+    }
+
+    fn position(self, action: ActionId) -> Option<usize> {
+        match self.index {
+            Some(index) => index.position(action),
+            None => self.all.iter().position(|&request| request == action),
+        }
+    }
+
+    /// Like [`Self::position`], for an action that may come from another graph.
+    fn find(self, graph: &Graph, action: &AnyAction) -> Option<usize> {
+        if let Some(index) = self.index
+            && let Some(id) = graph.find_by_text(action)
+        {
+            return index.position(id);
+        }
+        self.all.iter().position(|&request| is_same(graph.action(request), action))
+    }
+
+    /// Calls a function for each kind, in the order of their first requests. `counts` gets the number of each.
+    fn count_kinds(self, graph: &Graph, counts: &mut [u32], mut visit: impl FnMut(usize)) {
+        if let Some(index) = self.index {
+            for (kind, positions) in &index.kinds {
+                counts[*kind] = positions.len() as u32;
+                visit(*kind);
+            }
+            return;
+        }
+        for &action in self.all {
+            let kind = graph.kind(action);
+            counts[kind] += 1;
+            if counts[kind] == 1 {
+                visit(kind);
+            }
+        }
+    }
+
+    /// Returns the position of the request that follows this many others of its kind.
+    fn nth_of_kind(self, graph: &Graph, kind: usize, number: usize) -> usize {
+        let position = match self.index {
+            Some(index) => index.kinds.iter().find(|(other, _)| *other == kind).map(|(_, all)| all[number] as usize),
+            None => (0..self.all.len()).filter(|&position| graph.kind(self.all[position]) == kind).nth(number),
+        };
+        position.expect("the kind has that many actions")
+    }
+}
+
 /// The progress of a run in a plan of listed actions.
 pub(super) struct Planner<'a> {
     plan: &'a Plan,
@@ -99,38 +157,35 @@ impl<'a> Planner<'a> {
     }
 
     /// Returns the index of the next request at the position with this key and simplest state, or `None` if the run ends.
-    pub(super) fn next(&mut self, graph: &Graph, key: u64, state: StateId, requests: &[ActionId]) -> Option<u32> {
-        if requests.is_empty() {
+    pub(super) fn next(&mut self, graph: &Graph, key: u64, state: StateId, requests: Requests<'_>) -> Option<u32> {
+        if requests.all.is_empty() {
             return None;
         }
 
         let step = self.history.len();
         let plan = self.plan;
         let index = match plan {
-            Plan::Path(actions) => {
-                let action = actions.get(step)?;
-                requests.iter().position(|request| request == action).expect("a tour follows the graph")
-            }
+            Plan::Path(actions) => requests.position(*actions.get(step)?).expect("a tour follows the graph"),
             Plan::Actions(actions) => loop {
                 let action = actions.get(self.used)?;
                 self.used += 1;
-                if let Some(index) = requests.iter().position(|&request| is_same(graph.action(request), action)) {
+                if let Some(index) = requests.find(graph, action) {
                     break index;
                 }
             },
             Plan::Similar(actions) => self.imitate(graph, actions, requests)?,
             Plan::Script(texts) => {
                 let text = texts.get(step)?;
-                requests.iter().position(|&request| debug_line(graph.action(request)) == *text)?
+                requests.all.iter().position(|&request| debug_line(graph.action(request)) == *text)?
             }
             Plan::Explore { length, .. } if step >= *length => return None,
-            Plan::Explore { route, map, .. } => self.explore(route, map, key, requests.len())?,
+            Plan::Explore { route, map, .. } => self.explore(route, map, key, requests.all.len())?,
             Plan::Walk { length, .. } if step == *length || self.is_at_dead_end(graph, state) => return None,
             Plan::Walk { map: None, .. } => self.draw(graph, requests),
-            Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests),
+            Plan::Walk { map: Some(map), .. } => self.draw_untried(graph, map, key, requests.all),
             Plan::Generate { .. } | Plan::Regenerate(_) => unreachable!("generated actions are not listed"),
         };
-        self.history.push(requests[index]);
+        self.history.push(requests.all[index]);
         Some(index as u32)
     }
 
@@ -153,19 +208,23 @@ impl<'a> Planner<'a> {
         self.history.push(request);
     }
 
-    fn imitate(&mut self, graph: &Graph, actions: &[AnyAction], requests: &[ActionId]) -> Option<usize> {
+    fn imitate(&mut self, graph: &Graph, actions: &[AnyAction], requests: Requests<'_>) -> Option<usize> {
         loop {
             let action = actions.get(self.used)?;
             self.used += 1;
-            let same = requests.iter().position(|&request| is_same(graph.action(request), action));
+            let same = requests.find(graph, action);
             if same.is_some() && self.rng.f32() >= CHANGED_ARGUMENTS {
                 return same;
             }
 
-            let kind = kind_name(&graph.model, action);
-            let similar = (0..requests.len()).filter(|&index| *graph.kinds[graph.kind(requests[index])].name == kind);
-            if let Some(index) = self.rng.choice(similar.collect::<Vec<_>>()) {
-                return Some(index);
+            let name = kind_name(&graph.model, action);
+            let Some(kind) = graph.kinds.iter().position(|kind| !kind.is_nested && *kind.name == name) else {
+                continue;
+            };
+            let mut counts = vec![0; graph.kinds.len()];
+            requests.count_kinds(graph, &mut counts, |_| ());
+            if counts[kind] > 0 {
+                return Some(requests.nth_of_kind(graph, kind, self.rng.usize(..counts[kind] as usize)));
             }
         }
     }
@@ -214,20 +273,20 @@ impl<'a> Planner<'a> {
     fn draw_untried(&mut self, graph: &Graph, map: &Map, key: u64, requests: &[ActionId]) -> usize {
         let untried = self.untried(map, key, requests.len());
         if untried.is_empty() {
-            return self.draw(graph, requests);
+            return self.draw(graph, Requests::of(requests));
         }
         let actions: Vec<_> = untried.iter().map(|&index| requests[index]).collect();
-        let index = untried[self.draw(graph, &actions)];
+        let index = untried[self.draw(graph, Requests::of(&actions))];
         self.tried.insert(Hop { key, request: index as u32 });
         index
     }
 
     /// Returns the index of a random action. It draws the kind first, so a kind with many arguments is not favoured.
-    fn draw(&mut self, graph: &Graph, actions: &[ActionId]) -> usize {
+    fn draw(&mut self, graph: &Graph, actions: Requests<'_>) -> usize {
         let Self { rng, bias, history, .. } = self;
         if let Some(earlier) = bias.period.and_then(|period| history.len().checked_sub(period))
             && rng.f32() < REPEATED_STEPS
-            && let Some(index) = actions.iter().position(|&action| action == history[earlier])
+            && let Some(index) = actions.position(history[earlier])
         {
             return index;
         }
@@ -239,22 +298,17 @@ impl<'a> Planner<'a> {
         // Reservoir sampling: each kind replaces the one so far with its share of the weight so far.
         let mut total = 0;
         let mut drawn = 0;
-        for &action in actions {
-            let kind = graph.kind(action);
-            bias.counts[kind] += 1;
-            if bias.counts[kind] == 1 {
-                total += bias.weights[kind];
-                if rng.u32(..total) < bias.weights[kind] {
-                    drawn = kind;
-                }
+        actions.count_kinds(graph, &mut bias.counts, |kind| {
+            total += bias.weights[kind];
+            if rng.u32(..total) < bias.weights[kind] {
+                drawn = kind;
             }
-        }
+        });
 
         let mut index = 0;
         for _ in 0..DRAWS {
-            let mut of_kind = (0..actions.len()).filter(|&index| graph.kind(actions[index]) == drawn);
-            index = of_kind.nth(rng.u32(..bias.counts[drawn]) as usize).expect("the kind has that many actions");
-            if bias.avoided.as_ref().is_none_or(|avoided| avoided.hash_one(actions[index]).is_multiple_of(2)) {
+            index = actions.nth_of_kind(graph, drawn, rng.u32(..bias.counts[drawn]) as usize);
+            if bias.avoided.as_ref().is_none_or(|avoided| avoided.hash_one(actions.all[index]).is_multiple_of(2)) {
                 break;
             }
         }

@@ -1,6 +1,7 @@
 //! The record of a run. It has all that a report needs, so another thread can report a run that hangs.
 
 use super::graph::{EdgeId, StateId};
+use proofmark_check::text::abridge;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Model;
 use serde::{Deserialize, Serialize};
@@ -155,7 +156,14 @@ impl Record {
 
     /// Returns the state of the simplest behaviour after this many requests.
     pub(super) fn state_after(&self, model: &AnyModel, initial: &AnyState, requests: usize) -> AnyState {
-        let moves: Vec<_> = self.moves_back_from(self.tip).filter(|taken| taken.step <= requests).collect();
+        let last = std::iter::successors(self.tip, |&id| self.moves[id as usize].parent)
+            .find(|&id| self.moves[id as usize].step <= requests);
+        self.state_at(model, initial, last)
+    }
+
+    /// Returns the last state of a behaviour.
+    pub(super) fn state_at(&self, model: &AnyModel, initial: &AnyState, tip: Option<MoveId>) -> AnyState {
+        let moves: Vec<_> = self.moves_back_from(tip).collect();
         let mut state = initial.clone();
         for next in moves.into_iter().rev().filter(|next| !matches!(next.manner, Manner::Refused | Manner::Ignored)) {
             state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
@@ -163,8 +171,21 @@ impl Record {
         state
     }
 
+    /// Adds a value of the code. In the middle of a long run, only the start of each is kept.
+    pub(super) fn observe(&mut self, name: Option<String>, value: String) {
+        self.observations.push(Observation { step: self.requests.len(), name, value });
+        if let Some(index) = self.observations.len().checked_sub(WHOLE_VALUES + 1).filter(|&it| it >= WHOLE_VALUES) {
+            let old = &mut self.observations[index].value;
+            *old = abridge(old, MAX_CHARACTERS);
+        }
+    }
+
     /// Returns whether no further run should follow. After a doubt at the boundary, others may still show a fault.
     pub(super) fn ends_search(&self) -> bool {
         !matches!(self.cause, None | Some(Cause::BeyondBoundary(_)))
     }
 }
+
+/// Number of values that are kept whole at each end of a run, and the length of the others.
+const WHOLE_VALUES: usize = 400;
+const MAX_CHARACTERS: usize = 200;

@@ -13,7 +13,7 @@ use super::kinds::Kind;
 use super::machine::Stage;
 use super::moves::Moves;
 use super::plan::Plan;
-use super::record::{Call, Cause, Fatal, Manner, Observation, Pace, Record};
+use super::record::{Call, Cause, Fatal, Manner, Pace, Record};
 use super::thread_tags::{self, Claim};
 use super::{Link, panics};
 use crate::internal::isolation::Journal;
@@ -233,7 +233,7 @@ pub(super) struct Run<'a> {
     pub(super) context: &'a Context,
     monitor: &'a Monitor,
     pub(super) inbox: &'a Arc<Inbox>,
-    /// The claim to the panics of other threads. It ends with the drop of the code, before that of the runtime.
+    /// The claim to the panics of other threads. It ends after the drop of the code, before that of the runtime.
     claim: Option<Claim>,
     wait_for_threads: Duration,
     mode: Mode,
@@ -295,13 +295,20 @@ impl<'a> Run<'a> {
         if let Err(cause) = self.take_steps(&mut *code, job, is_cancelled).await {
             self.fail(cause);
         }
-        if let Err(cause) = self.await_threads() {
+        if let Err(cause) = self.await_threads(&|| self.begin(Call::Background)).and_then(|()| self.judge_panics()) {
             self.fail(cause);
         }
 
         self.inbox.expect_closed_channels();
         if let Err(cause) = self.drop_code(code).await {
             self.fail(cause);
+        }
+        // A thread may do its last work once its channel is closed. Its panic is judged at the end of the run.
+        if self.monitor.record().cause.is_none() {
+            let _ = self.await_threads(&|| {
+                self.monitor.calls.fetch_add(1, Ordering::Relaxed);
+                Ok(())
+            });
         }
         self.claim = None;
 
@@ -323,15 +330,16 @@ impl<'a> Run<'a> {
         panics::call(self.inbox, opening).await.map_err(|cause| self.inbox.take_caught().unwrap_or(cause))
     }
 
-    fn await_threads(&self) -> Result<(), Cause> {
+    /// Gives the code's threads their time to panic. `begin` comes before each pause, so that none counts as a hang.
+    fn await_threads(&self, begin: &dyn Fn() -> Result<(), Cause>) -> Result<(), Cause> {
         for _ in 0..self.wait_for_threads.as_millis() / SHORT_WAIT.as_millis() {
-            self.begin(Call::Background)?;
+            begin()?;
             std::thread::sleep(SHORT_WAIT);
             if self.inbox.has_failed() || self.monitor.record().cause.is_some() {
                 break;
             }
         }
-        self.judge_panics()
+        Ok(())
     }
 
     pub(super) async fn drop_code(&self, code: Box<dyn Any>) -> Result<(), Cause> {
@@ -513,8 +521,9 @@ impl<'a> Run<'a> {
     fn judge_comparisons(&mut self) -> Result<(), Cause> {
         if let Some(observed) = &mut self.findings.observed {
             let mut record = self.monitor.record();
-            let step = record.requests.len();
-            record.observations.extend(observed.drain(..).map(|(name, value)| Observation { step, name, value }));
+            for (name, value) in observed.drain(..) {
+                record.observe(name, value);
+            }
         }
         match self.findings.mismatch.take() {
             None => Ok(()),

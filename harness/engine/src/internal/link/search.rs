@@ -11,6 +11,7 @@ use super::record::{Pace, Record};
 use super::run::{Context, Finished, Job, Mode};
 use super::starts::Starts;
 use super::tally::{Tally, gaps};
+use super::tour_length::min_tour_steps;
 use super::workers::Control;
 use super::{Options, Outcome, Verdict, experiments, machine, shrink};
 use crate::driver::Coverage;
@@ -165,6 +166,7 @@ enum Stop {
 enum Cut {
     Unfinished,
     LargeModel,
+    LongTour,
     ManyPositions,
     Unrepeatable,
     Withheld { state: StateId, action: ActionId },
@@ -198,7 +200,10 @@ impl Search<'_> {
             return Ok(());
         }
 
-        let usual_steps = (walks_of_turn * self.tally.steps.max(MIN_WALK_STEPS)).min(MAX_WALK_STEPS);
+        let mut usual_steps = (walks_of_turn * self.tally.steps.max(MIN_WALK_STEPS)).min(MAX_WALK_STEPS);
+        if self.context.has_lazy_walks() {
+            usual_steps = usual_steps.min(graph.affordable_steps());
+        }
         let rest_of_sample = self.options.sample.map(|steps| steps.saturating_sub(self.tally.steps));
         let walk_steps = rest_of_sample.or(self.options.walk_steps).unwrap_or(usual_steps);
         self.walk(walk_steps.saturating_sub(self.spent.coverage.steps), Mode::Search)?;
@@ -237,6 +242,10 @@ impl Search<'_> {
         let (actions, successors): (Vec<Vec<_>>, Vec<Vec<_>>) =
             (0..graph.states().len() as StateId).map(shuffled).unzip();
         let initial: Vec<_> = (0..graph.initial).collect();
+        if min_tour_steps(&successors, &initial) > self.max_tour_steps() {
+            self.learns = true;
+            return Ok(Some(Cut::LongTour));
+        }
         let mut paths = cover_lazily(&successors, &initial, self.options.tour_length(graph.depth as usize));
 
         let plan = |path: &Path| {
@@ -257,9 +266,9 @@ impl Search<'_> {
                 && let Some(path) = paths.next()
             {
                 self.planned_steps += path.edges.len() as u64;
-                if self.planned_steps > budget {
+                if self.planned_steps > budget.min(self.max_tour_steps()) {
                     self.learns = true;
-                    return Ok(Some(Cut::LargeModel));
+                    return Ok(Some(if self.planned_steps > budget { Cut::LargeModel } else { Cut::LongTour }));
                 }
                 batch.push(path);
             }
@@ -276,12 +285,17 @@ impl Search<'_> {
     /// Tries every request at every position that the code reaches.
     fn adaptive_tour(&mut self, budget: u64) -> Result<Option<Cut>, Stop> {
         let run_length = self.options.tour_length(self.context.graph.depth as usize) as u64;
+        // Its first rounds overlap much, so a small model gets more steps than its share.
+        let max_steps = self.tally.steps.saturating_add(self.max_tour_steps().max(BATCH_STEPS));
         let mut gain_of_run = run_length;
         let mut runs_without_gain = 0;
         let mut rounds_without_gain = 0;
         while self.map.untried > 0 {
             if self.tally.steps >= budget {
                 return Ok(Some(Cut::Unfinished));
+            }
+            if self.tally.steps > max_steps {
+                return Ok(Some(Cut::LongTour));
             }
             if self.is_map_full() {
                 return Ok(Some(Cut::ManyPositions));
@@ -428,6 +442,11 @@ impl Search<'_> {
         (runs, stop)
     }
 
+    /// Returns the length of the longest tour. A sample has a limit of its own.
+    fn max_tour_steps(&self) -> u64 {
+        if self.options.sample.is_some() { u64::MAX } else { STEPS_FOR_TRANSITION * self.options.max_transitions }
+    }
+
     fn is_complete(&self) -> bool {
         self.tour_cut.is_none() && self.map.untried == 0
     }
@@ -510,6 +529,10 @@ impl Search<'_> {
             Cut::LargeModel => {
                 format!("the model exceeds `max_transitions` ({limit}), so it got only random walks\n{ADVICE}")
             }
+            Cut::LongTour => format!(
+                "the model is so deep that its tour needs over {STEPS_FOR_TRANSITION} times as many steps as \
+                 `max_transitions` ({limit})\n{ADVICE}"
+            ),
             Cut::ManyPositions => format!(
                 "the comparisons leave so many model states possible that the tour exceeds `max_transitions` \
                  ({limit})\nCompare more in `agree`. {ADVICE}"
@@ -554,5 +577,7 @@ const LEARNING_ROUND: u64 = 128;
 
 /// Number of runs in a row that achieve nothing, after which a phase gives up.
 const MAX_RUNS_WITHOUT_GAIN: usize = 1_000;
+/// Number of steps that a tour may take for each transition that `max_transitions` allows.
+const STEPS_FOR_TRANSITION: u64 = 100;
 /// Number of steps of a tour that are planned at a time. They are held in memory.
 const BATCH_STEPS: u64 = 1 << 22;

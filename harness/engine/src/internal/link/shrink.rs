@@ -18,6 +18,7 @@ use proofmark_check::shrink::{Attempt, Schedule, delete_chunks};
 use proofmark_check::text::plural;
 use proofmark_check::{AnyAction, Watch};
 use std::backtrace::Backtrace;
+use std::collections::HashMap;
 use std::mem::discriminant;
 use std::ops::Range;
 use std::sync::Arc;
@@ -40,6 +41,7 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
         tries: 1,
         hangs: 0,
         steps: 0,
+        max_steps: MAX_STEPS.max(MIN_RUNS * found_steps),
     };
     let is_repeatable = match &shrinker.best.cause {
         Some(Cause::TooManyStates) => false,
@@ -120,6 +122,7 @@ struct Shrinker<'a> {
     /// Number of runs that hung, and of steps, so far.
     hangs: usize,
     steps: usize,
+    max_steps: usize,
 }
 
 impl Shrinker<'_> {
@@ -309,14 +312,28 @@ impl Shrinker<'_> {
 
     /// Deletes the steps between two visits of one position.
     fn delete_loops(&mut self) {
+        let mut ends = self.loop_ends();
         let mut start = 0;
         while start < self.len() && !self.is_exhausted() {
-            let visits = &self.best.visits;
-            let end = (start + 2..visits.len()).find(|&end| visits[end].key == visits[start].key);
-            if !end.is_some_and(|end| self.delete(std::slice::from_ref(&(start..end)))) {
+            let end = ends.get(start).copied().flatten();
+            if end.is_some_and(|end| self.delete(std::slice::from_ref(&(start..end)))) {
+                ends = self.loop_ends();
+            } else {
                 start += 1;
             }
         }
+    }
+
+    /// Returns for each visit the first one of the same position that is at least two steps later.
+    fn loop_ends(&self) -> Vec<Option<usize>> {
+        let visits = &self.best.visits;
+        let mut later = HashMap::new();
+        let mut ends = vec![None; visits.len()];
+        for start in (0..visits.len().saturating_sub(2)).rev() {
+            later.insert(visits[start + 2].key, start + 2);
+            ends[start] = later.get(&visits[start].key).copied();
+        }
+        ends
     }
 
     /// Deletes two steps that need each other, such as a push and its pop.
@@ -382,13 +399,17 @@ impl Shrinker<'_> {
     fn run(&mut self, initial: StateId, plan: Plan, mode: Mode) -> Option<Record> {
         let job = Job { initial, plan, seed: self.rng.u64(..), mode, pace: self.best.pace };
         let record = run_alone(self.context, job, self.step_timeout, self.watch)?;
-        self.steps += record.visits.len() + 1;
+        // A run that skips most of its plan has still had to read it.
+        self.steps += record.visits.len().max(self.len() / SKIPS_FOR_STEP) + 1;
         self.hangs += usize::from(record.has_hung);
         Some(record)
     }
 
     fn is_exhausted(&self) -> bool {
-        self.steps > MAX_STEPS || self.hangs > MAX_HANGS || self.start.elapsed() > MAX_TIME || self.watch.interrupted()
+        self.steps > self.max_steps
+            || self.hangs > MAX_HANGS
+            || self.start.elapsed() > MAX_TIME
+            || self.watch.interrupted()
     }
 }
 
@@ -408,7 +429,11 @@ const MAX_INITIAL_STATES: usize = 64;
 /// Number of rounds that simplify the arguments of a run with one length. Two values can hold each other up for ever.
 const MAX_ROUNDS_OF_ARGUMENTS: usize = 4;
 
-/// Limits on shrinking.
+/// Number of skipped actions that count as one step.
+const SKIPS_FOR_STEP: usize = 32;
+
+/// Limits on shrinking. A long run gets the steps for some repetitions, even if that exceeds their limit.
 const MAX_STEPS: usize = 200_000;
+const MIN_RUNS: usize = 8;
 const MAX_HANGS: usize = 8;
 pub(super) const MAX_TIME: Duration = Duration::from_secs(60);

@@ -172,9 +172,6 @@ impl<'a> Tally<'a> {
         if !graph.is_whole() {
             lines.push(format!("the model has {}", transitions(known.max(coverage.taken))));
         }
-        if graph.roles.generator.is_some() && self.generated_runs == 0 {
-            lines.push("no walk took generated actions".to_owned());
-        }
         if self.taken_keys.len() >= MAX_KEYS {
             lines.push("the code took more transitions than were counted".to_owned());
         }

@@ -22,6 +22,7 @@ use proofmark_vocabulary::Describe;
 #[track_caller]
 pub(crate) fn assert_ok(mut link: Link) -> Coverage {
     let environment = Environment::of_test();
+    let own_limit = link.options.timeout;
     prepare(&mut link, &environment);
     if let Some(coverage) = replay_pin(&link, &environment) {
         return coverage;
@@ -29,9 +30,19 @@ pub(crate) fn assert_ok(mut link: Link) -> Coverage {
 
     let mut outcome = run(&link);
     require_conformance(&link, &outcome);
-    if environment.time_limit.is_some_and(|limit| outcome.time >= limit) {
-        let steps = count(outcome.coverage.steps);
-        outcome.coverage.reservations.push(format!("PROOFMARK_TIME_LIMIT ended the sample after {steps} steps"));
+    if let Some(limit) = environment.time_limit.filter(|&limit| outcome.time >= limit)
+        && let Some(sample) = link.options.sample.filter(|&sample| outcome.coverage.steps < sample)
+    {
+        let ended = format!("PROOFMARK_TIME_LIMIT ended the sample after {} steps", count(outcome.coverage.steps));
+        // An endless sample asks only for a time. Any other may not get less than the test has stated.
+        let is_shortened = sample != u64::MAX && own_limit.is_none_or(|own| limit < own);
+        assert!(
+            !is_shortened,
+            "{} is incomplete: {ended}, but the test asks for {}\nRaise the limit, or unset the variable.",
+            link.name,
+            count(sample)
+        );
+        outcome.coverage.reservations.push(ended);
     }
 
     println!("{} conforms: {}", link.name, plain_lines(&outcome.coverage.to_string()));

@@ -4,16 +4,16 @@
 //! nanoseconds by which the kernel may delay its wakeups (see `PR_SET_TIMERSLACK`). So each run takes a slack of its
 //! own, below the default, and thereby tags all threads that the code starts.
 //!
-//! A panic is a *stray* if its thread is that of an earlier run, or of a pool. Only an experiment can show whether a
-//! run has caused it.
+//! A panic is a *stray* if its thread is that of an earlier run, or of a pool. An experiment can show that a run
+//! has caused it. It also belongs to a test if it has ended a thread that one of the test's runs has started.
 
-use super::inbox::{Inbox, is_at_closed_channel};
+use super::inbox::{Inbox, is_at_closed_channel, is_channel_error};
 use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 
 /// A run's claim to the panics of other threads, which lasts until it is dropped.
@@ -28,6 +28,18 @@ pub(super) struct Stray {
     pub(super) text: String,
     /// Number of strays before it.
     number: u64,
+    /// The tag of its thread, unless the end of a run excuses the panic, by closing a channel or a runtime of tokio.
+    tag: Option<u64>,
+    /// A value that is dropped when its thread ends.
+    thread: Weak<()>,
+}
+
+impl Stray {
+    /// Returns the tag of the run that has started its thread, if that has ended. A thread that lives on may belong to
+    /// a global pool, which also serves other tests.
+    pub(super) fn tag_if_ended(&self) -> Option<u64> {
+        self.tag.filter(|_| self.thread.strong_count() == 0)
+    }
 }
 
 impl Claim {
@@ -36,6 +48,7 @@ impl Claim {
         static RUNS: AtomicU64 = AtomicU64::new(0);
         let tag = TAGS.start + RUNS.fetch_add(1, Relaxed) % (TAGS.end - TAGS.start);
         set_tag(tag);
+        inbox.policy().note_tag(tag);
         registry().owners.push(Owner { tag, adopted, inbox: Arc::clone(inbox) });
         Self { inbox: Arc::clone(inbox) }
     }
@@ -67,10 +80,19 @@ pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<Arc<Inbox>> {
     if let Some(owner) = registry.owners.iter().find(is_owner) {
         return Some(Arc::clone(&owner.inbox));
     }
-    if is_at_closed_channel(message_of(panic.payload())) {
+    let message = message_of(panic.payload());
+    if is_at_closed_channel(message) {
         return None;
     }
-    registry.strays.insert(place.clone(), Stray { place, text: text_of(panic), number: STRAYS.fetch_add(1, Relaxed) });
+    let is_of_tokio = thread::current().name().is_some_and(|name| name.starts_with("tokio-"));
+    let stray = Stray {
+        place: place.clone(),
+        text: text_of(panic),
+        number: STRAYS.fetch_add(1, Relaxed),
+        tag: tag.filter(|_| !is_of_tokio && !is_channel_error(message)),
+        thread: LIFE.try_with(Arc::downgrade).unwrap_or_default(),
+    };
+    registry.strays.insert(place, stray);
     None
 }
 
@@ -120,6 +142,10 @@ fn tag() -> Option<u64> {
 }
 
 static STRAYS: AtomicU64 = AtomicU64::new(0);
+
+thread_local! {
+    static LIFE: Arc<()> = Arc::new(());
+}
 
 /// Slacks between the default and those of systems that are tuned for low latency.
 const TAGS: Range<u64> = 10_001..50_000;

@@ -7,7 +7,7 @@ use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
 use super::run::Context;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{abridge, count, duration};
-use proofmark_check::{Step, state_text};
+use proofmark_check::{AnyState, Step, state_text};
 use proofmark_vocabulary::{Change, Describe, Message, Model, Scene, Value};
 
 /// A run, with the simplest behaviour of the model that explains it.
@@ -109,7 +109,8 @@ impl Rule {
 }
 
 impl Transcript {
-    /// Returns the run with the behaviour that ends at `tip`.
+    /// Returns the run with the behaviour that ends at `tip`. If the states of a long run are large, a placeholder
+    /// replaces those in its middle.
     pub(super) fn new(context: &Context, record: &Record, tip: Option<MoveId>) -> Self {
         let model = &context.link.model;
         let mut state = context.graph.state(record.initial).clone();
@@ -117,10 +118,17 @@ impl Transcript {
         let initial_messages = model.initial_messages(&state);
         let mut remaining: Vec<_> = record.moves_back_from(tip).collect();
 
+        let mut unread = &record.observations[..];
+        let mut bytes = 0;
         let mut steps = Vec::new();
         for number in 0..=record.requests.len() {
+            let is_omitted = bytes > MAX_BYTES && number > END_STEPS && number + END_STEPS < record.requests.len();
+            let value = |state: &AnyState| {
+                if is_omitted { Value::Text(OMITTED_STATE.to_owned()) } else { model.value(state) }
+            };
             let request = number.checked_sub(1).map(|index| &record.requests[index]);
-            let observed = record.observations.iter().filter(|seen| seen.step == number);
+            let count = unread.iter().take_while(|seen| seen.step == number).count();
+            let observed = unread.split_off(..count).unwrap_or_default().iter();
             let results: Vec<_> =
                 observed.clone().filter(|seen| seen.name.is_none()).map(|seen| &*seen.value).collect();
 
@@ -147,16 +155,21 @@ impl Transcript {
                     words = format!("{words}; the code returns {}", abridge(&results.join(", "), SHORT));
                 }
                 let kind = Some(kind_name(model, &next.action));
-                moves.push(Step { action: Some(words), kind, state: model.value(&state) });
+                moves.push(Step { action: Some(words), kind, state: value(&state) });
             }
 
+            let last = moves.last().map_or_else(|| value(&state), |taken| taken.state.clone());
+            bytes += match &last {
+                Value::Text(text) => text.len(),
+                other => other.to_string().len(),
+            };
             steps.push(TranscriptStep {
                 request: request.map(|request| debug_line(request)),
                 kind: request.map(|request| kind_name(model, request)),
                 observed: observed.map(|seen| (name_of(seen.name.as_ref()).to_owned(), seen.value.clone())).collect(),
                 moves,
                 scenes,
-                state: model.value(&state),
+                state: last,
             });
         }
         Self { initial, processes: model.processes(), initial_messages, steps }
@@ -172,7 +185,7 @@ impl Transcript {
 /// Describes a run that has a cause.
 pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Transcript, Failure) {
     let last = record.requests.last();
-    let request = last.map_or_else(|| "`create`".to_owned(), |request| debug_line(request));
+    let request = last.map_or_else(|| "`create`".to_owned(), |request| abridge(&debug_line(request), MAX_REQUEST));
     let when = match record.call {
         Call::Create | Call::Perform => format!("in {request}"),
         Call::Background => format!("in the background, after {request}"),
@@ -271,11 +284,12 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
             failure.more_allowed += 1;
             continue;
         }
-        let last = Transcript::new(context, record, tip).steps.pop().expect("a run has its creation");
-        let moves = record.moves_back_from(tip).take(last.moves.len());
-        let mut actions: Vec<_> = moves.map(|taken| context.link.model.action_in_words(&taken.action)).collect();
+        let model = &context.link.model;
+        let moves = record.moves_back_from(tip).take_while(|taken| taken.step == record.requests.len());
+        let mut actions: Vec<_> = moves.map(|taken| model.action_in_words(&taken.action)).collect();
         actions.reverse();
-        failure.allowed.push(Allowed { actions, state: last.state, differences });
+        let state = model.value(&record.state_at(model, context.graph.state(record.initial), tip));
+        failure.allowed.push(Allowed { actions, state, differences });
     }
     (nearest, failure)
 }
@@ -305,8 +319,16 @@ pub(super) fn name_of(comparison: Option<&String>) -> &str {
     comparison.map_or("result", String::as_str)
 }
 
+/// The placeholder for a state in the middle of a long run.
+pub(super) const OMITTED_STATE: &str = "(omitted to save space)";
+/// Number of steps at each end of a run that always have their states.
+const END_STEPS: usize = 60;
+/// Length of the texts of a run's states, after which only those of its last steps are kept.
+const MAX_BYTES: usize = 4 << 20;
 /// Length of a value that can be read at a glance.
 const SHORT: usize = 60;
+/// Number of characters of a request that a headline shows.
+const MAX_REQUEST: usize = 1_000;
 const MAX_ALLOWED: usize = 3;
 const BOUNDARY_ADVICE: &str =
     "Internal steps beyond the boundary might explain this. Change the boundary so that only requests leave it.";

@@ -19,7 +19,8 @@ pub(super) fn perform(
     control: &mut dyn FnMut(u64) -> Control,
 ) -> Vec<Finished> {
     // A journal describes one run, since the death of a process does not say which thread has caused it.
-    let threads = if context.journal().is_some() { 1 } else { threads };
+    // Runs may rely on that also where no child is started.
+    let threads = if context.link.options.child_process { 1 } else { threads };
     pool::perform(Runs { context: Arc::clone(context), jobs, step_timeout }, threads, step_timeout, control)
 }
 

@@ -7,7 +7,7 @@ use super::Tally;
 use crate::driver::Coverage;
 use crate::internal::gaps::{
     FEW_TRANSITIONS, Gap, HELD_BACK_TASKS, INEFFECTIVE_ACTION, INITIAL_STATE_ONLY, MISSED_GOAL, THREAD_LOCAL_STATE,
-    UNSEEN_INTERNAL, UNTAKEN_ACTION,
+    UNSEEN_INTERNAL, UNTAKEN_ACTION, UNUSED_OPTION,
 };
 use crate::internal::link::graph::{ActionId, Edge};
 use crate::internal::link::kinds::Kind;
@@ -56,6 +56,11 @@ pub(in crate::internal::link) fn of_pass(tally: &Tally<'_>, coverage: &Coverage)
     if coverage.is_complete {
         gaps.extend(missed_goals(tally));
         gaps.extend(unchosen_flags(tally));
+    }
+    // On a machine, recovered code gets generated actions in any case.
+    if tally.graph.roles.generator.is_some() && tally.generated_runs == 0 && tally.context.link.code.machine.is_none() {
+        let reason = "`generate` has no effect, since `walk_steps` or `sample` leaves no steps for its walks";
+        gaps.push(UNUSED_OPTION.gap_of("generate", reason));
     }
     gaps.extend(relaxed_rules(tally));
     gaps
