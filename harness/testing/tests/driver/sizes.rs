@@ -174,6 +174,7 @@ fn the_report_of_a_long_run_has_its_first_and_last_steps() {
         ] {
             assert!(report.contains(part), "{part}: {report}");
         }
+        assert!(report.lines().count() < 300, "{report}");
         assert!(size_of_file(&report, "page: ") < 500 * u64::from(TOP));
         assert!(STEPS.load(Relaxed) < 40 * u64::from(TOP));
 
