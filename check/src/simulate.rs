@@ -30,12 +30,14 @@ pub struct Walks {
     pub count: Option<u64>,
     /// Maximum number of states in a walk, the initial one included.
     pub length: u64,
+    /// Whether a step to an equal state is taken if it changes the `Debug` text, and is not dropped as stuttering.
+    pub(crate) compares_texts: bool,
 }
 
 impl Default for Walks {
     /// Seed 0, and 10,000 walks of 200 states.
     fn default() -> Self {
-        Self { seed: 0, count: Some(10_000), length: 200 }
+        Self { seed: 0, count: Some(10_000), length: 200, compares_texts: false }
     }
 }
 

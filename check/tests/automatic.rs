@@ -374,7 +374,8 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
 fn a_single_collision_with_an_early_state_is_noticed() {
     for early in [0, 2] {
         let graph = tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
-        let outcome = agrees(graph, by_fingerprints(threads(2)));
+        let model = Arc::new(AnyModel::new(Arc::new(graph)));
+        let outcome = check(&model, |_| true, &by_fingerprints(of_test(threads(2))), &()).unwrap();
         assert!(outcome.distinct == TREE && outcome.comparison.collision.is_some());
     }
 }

@@ -29,7 +29,7 @@ impl Check<'_> {
             return Ok(());
         }
 
-        let walks = Walks { count: Some(WALKS), ..Walks::default() };
+        let walks = Walks { count: Some(WALKS), compares_texts: true, ..Walks::default() };
         let walked = simulate(self.any.original(), &|name| open.contains(&name), self.options, &walks, &())?;
         for violated in walked.outcome.properties.into_iter().filter(|property| property.counterexample().is_some()) {
             if let Some(property) = outcome.properties.iter_mut().find(|property| property.name == violated.name) {

@@ -6,7 +6,7 @@ use super::lasso::lassos;
 use super::trace::Trace;
 use crate::collections::distinct::equal;
 use crate::control::Options;
-use crate::identity::{Key, Print, fingerprint};
+use crate::identity::{Key, Print, Texts, fingerprint};
 use crate::model::{AnyAction, AnyModel, AnyState, Claims, Order};
 use crate::runtime::panics::{Caught, isolate};
 use fastrand::Rng;
@@ -144,7 +144,11 @@ impl Walker<'_> {
             self.walked.taken.add(kind, 1);
             self.judge_step(&action, &next);
             let print = self.plan.fingerprint(&next);
-            if self.walked.prints.last() != Some(&print) || !equal(self.trace.current(), &next) {
+            let current = self.trace.current();
+            if self.walked.prints.last() != Some(&print)
+                || !equal(current, &next)
+                || self.plan.walks.compares_texts && Texts::of(current, &next).differ
+            {
                 self.walked.prints.push(print);
                 self.trace.push(action, next);
                 self.action = None;

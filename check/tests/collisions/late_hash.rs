@@ -70,9 +70,9 @@ fn few_of_one_level(counters: &[u8]) -> bool {
 #[test]
 fn a_few_collisions_in_one_level_are_noticed() {
     let model = Arc::new(Plain(LateHash { may_set_flag: few_of_one_level }));
-    assert_eq!(counts(&searched(&model, threads(2), false)).1, Some(18));
+    assert_eq!(counts(&searched(&model, threads(2), true)).1, Some(18));
 
-    let shallow = searched(&model, Options { max_depth: Some(20), ..threads(2) }, false);
+    let shallow = searched(&model, Options { max_depth: Some(20), ..threads(2) }, true);
     assert!(shallow.properties[0].counterexample().is_some());
 }
 

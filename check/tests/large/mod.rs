@@ -21,7 +21,7 @@ fn plan(disk: Disk, buffers: u64) -> Plan {
 
 /// Returns an outcome as text, without its duration and its method.
 fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", crate::without_method(outcome))
+    format!("{:#?}", Outcome { collision_probability: 0.0, ..crate::without_method(outcome) })
 }
 
 fn in_memory<D: Describe>(model: &Arc<D>, options: &Options) -> Outcome {
