@@ -47,15 +47,34 @@ pub fn high_water() -> u64 {
 }
 
 /// Bytes that the process can occupy before the machine's memory or the limit of one of its control groups is
-/// exhausted: its present size and what is available. Page cache is available. `None` if the platform does not report
-/// this.
+/// exhausted: its present size and what is available. Page cache is available. It is at most half of what `ulimit -v`
+/// and `ulimit -d` allow. `None` if the platform does not report its memory.
 pub fn attainable() -> Option<u64> {
     let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
     let machine = System::new_with_specifics(what).ok()?;
     if machine.total_memory() == 0 {
         return None;
     }
-    Some(resident() + machine.available_memory().min(available_in_groups().unwrap_or(u64::MAX)))
+    let available = machine.available_memory().min(available_in_groups().unwrap_or(u64::MAX));
+    let mappable = limit_of_mappings().unwrap_or(u64::MAX);
+    Some((resident() + available).min(mappable / MAPPED_PER_RESIDENT_BYTE))
+}
+
+/// Returns the lower of the limits on the address space and on data. An allocation beyond it aborts the process.
+#[cfg(target_os = "linux")]
+fn limit_of_mappings() -> Option<u64> {
+    use procfs::process::{LimitValue, Process};
+    let limits = Process::myself().ok()?.limits().ok()?;
+    let bytes = |limit| match limit {
+        LimitValue::Value(bytes) => Some(bytes),
+        LimitValue::Unlimited => None,
+    };
+    [limits.max_address_space.soft_limit, limits.max_data_size.soft_limit].into_iter().filter_map(bytes).min()
+}
+
+#[cfg(not(target_os = "linux"))]
+fn limit_of_mappings() -> Option<u64> {
+    None
 }
 
 #[cfg(target_os = "linux")]
@@ -87,6 +106,10 @@ fn resident_by_sysinfo() -> u64 {
 }
 
 const SAFE_PERCENT: u64 = 80;
+
+/// A growing vector maps twice what it holds, and each thread maps a stack and a heap. The present size of the mappings
+/// is no better guide, since an allocator may map a gigabyte in advance.
+const MAPPED_PER_RESIDENT_BYTE: u64 = 2;
 
 #[cfg(test)]
 mod tests {

@@ -1,6 +1,5 @@
 //! `history`: checks recorded histories for linearizability, transaction isolation or an invariant.
 
-mod address_space;
 mod checker;
 mod gaps;
 mod reader;
@@ -186,7 +185,7 @@ fn label(name: &str) -> String {
 fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits, &AtomicBool) -> T) -> T {
     let limits = args.timeout.into_iter().fold(Limits::default(), Limits::with_timeout);
     let limits = &args.threads.into_iter().fold(limits, Limits::with_threads);
-    let (most_memory, started) = (args.memory.or_else(default_memory), Instant::now());
+    let (most_memory, started) = (args.memory.or_else(memory::safe_share), Instant::now());
     let has_read = &AtomicBool::new(false);
     let poll = move || {
         let (memory, steps, elapsed) = (memory::resident(), limits.steps(), started.elapsed());
@@ -210,11 +209,6 @@ fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits,
         });
         work(limits, has_read)
     })
-}
-
-/// Returns the default of `--memory`.
-fn default_memory() -> Option<u64> {
-    memory::safe_share().into_iter().chain(address_space::safe_share()).min()
 }
 
 /// Reads and checks one file. The error is the reason why it was refused.
