@@ -245,6 +245,31 @@ fn a_failure_that_cannot_be_saved_has_no_advice_on_its_page() {
 }
 
 #[test]
+fn a_failure_without_a_page_has_no_advice_on_it() {
+    let project = Project::new();
+    for subject in ["wrong model", "wrong code"] {
+        let page = line_of(&project.run(subject, &[]), "page: ").to_owned();
+        fs::remove_file(&page).unwrap();
+        fs::create_dir(&page).unwrap();
+
+        let output = project.run(subject, &[]);
+        assert_has(&output, &["\nno page: ", "\nsaved as: "]);
+        assert!(!output.contains("Open the page"), "{output}");
+        assert_eq!(output.contains(".pin_file(FILE)"), subject == "wrong code", "{output}");
+    }
+}
+
+/// A full disk leaves such a directory.
+#[test]
+fn git_ignores_the_failures_in_a_directory_that_was_empty() {
+    let project = Project::new();
+    let directory = project.0.path().join(".proofmark/counterexamples");
+    fs::create_dir_all(&directory).unwrap();
+    project.run("wrong model", &[]);
+    assert_eq!(fs::read_to_string(directory.join(".gitignore")).unwrap(), "*\n");
+}
+
+#[test]
 fn a_file_that_is_too_large_for_a_pin_gets_the_command_of_the_whole_test() {
     let output = Project::new().run("huge file", &[]);
     assert_has(&output, &["too large for a pin", "\nrepeat: PROOFMARK_PIN='' "]);

@@ -128,6 +128,7 @@ impl Page {
         };
 
         let is_too_large = store::is_too_large_for_pin(&text);
+        drop(text);
         // An empty variable counts as unset, so the test then finds its failure again.
         let pin = if is_too_large { Path::new("") } else { &file };
         let note = if is_too_large { TOO_LARGE } else { "" };
@@ -163,9 +164,19 @@ impl From<&proofmark_check::Step> for Step {
     }
 }
 
-/// Adds advice on the page and on `pin_file` to a report, if one of its failures [is saved](Files::is_saved).
+/// Adds advice on `pin_file` to a report, if one of its failures [is saved](Files::is_saved), and on the page, if the
+/// report names one.
 pub fn with_pin_advice(report: String, is_saved: bool) -> String {
-    if is_saved { format!("{report}\n{PIN_ADVICE}") } else { report }
+    if !is_saved {
+        return report;
+    }
+    let advice = if first_page(&report).is_some() { PAGE_ADVICE } else { ADVICE_WITHOUT_PAGE };
+    format!("{report}\n{advice}")
+}
+
+/// Returns the path of the first page that a report names.
+fn first_page(report: &str) -> Option<&str> {
+    report.lines().find_map(|line| line.strip_prefix("page: "))
 }
 
 /// Returns the value for a text of `{:#?}`, with its fields and elements where they can be told.
@@ -180,9 +191,7 @@ pub fn value_of(debug_text: &str) -> Value {
 /// If the report names no page, or that cannot be copied.
 #[track_caller]
 pub fn keep_for_browser(report: &str, directory: &str, kind: &str) {
-    let Some(page) = report.lines().find_map(|line| line.strip_prefix("page: ")) else {
-        panic!("the report names no page:\n{report}")
-    };
+    let Some(page) = first_page(report) else { panic!("the report names no page:\n{report}") };
     let directory = Path::new(directory).join("failure-pages");
     fs::create_dir_all(&directory).expect("cannot create the directory of the pages");
     fs::copy(page, directory.join(format!("{kind}.html"))).expect("cannot copy the page");
@@ -209,8 +218,9 @@ fn shown(path: &Path) -> String {
 /// A text that would run a script if a page took it for markup. Its `Debug` text has no escapes.
 pub const MARKUP: &str = "</script><img src=x onerror=alert(1)><!--";
 
-/// The sentence that follows the closing lines, for a tool that has the method `pin_file`.
-const PIN_ADVICE: &str =
+/// The sentences that follow the closing lines, for a tool that has the method `pin_file`.
+const PAGE_ADVICE: &str =
     "Open the page to step through the run. To keep it as a test, copy the saved file and add `.pin_file(FILE)`.";
+const ADVICE_WITHOUT_PAGE: &str = "To keep the run as a test, copy the saved file and add `.pin_file(FILE)`.";
 
 const TOO_LARGE: &str = "The saved file is too large for a pin, so the command runs the whole test.\n";

@@ -3,8 +3,9 @@
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
 use proofmark_text::check_parsed_size;
+use serde::Serialize;
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 /// Returns the directory of the counterexamples of a project.
@@ -25,9 +26,39 @@ pub fn write(directory: &Path, id: &str, saved: &Saved) -> Result<(), WriteError
     ensure_content(&path(directory, id), &file_text(saved))
 }
 
-/// Returns the text of a counterexample's file.
+/// Returns the text of a counterexample's file. It is indented, unless it would then be too large for a pin.
 pub fn file_text(saved: &Saved) -> String {
-    serde_json::to_string_pretty(saved).unwrap_or_default() + "\n"
+    json_within(saved, MAX_PIN_BYTES)
+}
+
+/// Returns JSON with a final line break. It is indented if it then has at most `max_bytes`.
+fn json_within(value: &impl Serialize, max_bytes: u64) -> String {
+    let indented = || {
+        let mut buffer = Bounded { bytes: Vec::new(), max_bytes: max_bytes - 1 };
+        serde_json::to_writer_pretty(&mut buffer, value).ok()?;
+        String::from_utf8(buffer.bytes).ok()
+    };
+    indented().or_else(|| serde_json::to_string(value).ok()).unwrap_or_default() + "\n"
+}
+
+/// A buffer that refuses to grow beyond a size.
+struct Bounded {
+    bytes: Vec<u8>,
+    max_bytes: u64,
+}
+
+impl io::Write for Bounded {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if (self.bytes.len() + bytes.len()) as u64 > self.max_bytes {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.bytes.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Reads a pinned failure.
@@ -79,9 +110,10 @@ pub(super) fn save_for_test(id: &str, text: &str) -> Result<PathBuf, WriteError>
 pub(super) fn directory_for_test() -> Result<PathBuf, WriteError> {
     // Cargo runs a test in its package's directory, which need not be the user's. So the path is absolute.
     let directory = directory(&std::env::current_dir().unwrap_or_default());
-    // A test that is meant to fail must leave a clean checkout.
-    if !directory.exists() {
-        ensure_content(&directory.join(".gitignore"), "*\n")?;
+    // A test that is meant to fail must leave a clean checkout. A full disk may have left the directory empty.
+    let gitignore = directory.join(".gitignore");
+    if !gitignore.exists() {
+        ensure_content(&gitignore, "*\n")?;
     }
     Ok(directory)
 }
@@ -106,3 +138,14 @@ pub fn is_valid_name(name: &str) -> bool {
 }
 
 const MAX_PIN_BYTES: u64 = 64 << 20;
+
+#[cfg(test)]
+mod tests {
+    use super::json_within;
+
+    #[test]
+    fn a_file_loses_its_indentation_only_if_it_would_be_too_large() {
+        assert_eq!(json_within(&[1], 8), "[\n  1\n]\n");
+        assert_eq!(json_within(&[1], 7), "[1]\n");
+    }
+}
