@@ -76,6 +76,7 @@ pub mod internal {
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
+    pub use crate::paths::describe_steps;
     pub use crate::results::NO_GOAL;
     pub use crate::runtime::write::{WriteError, write_atomically};
     pub use proofmark_child::internal::panic_text::panic_text;

@@ -11,6 +11,7 @@ mod undecided;
 pub mod verdict;
 
 pub use comparison::{Asymmetry, Collision, Compared, Comparison};
+pub(crate) use outcome::OMITTED_STATE;
 pub use outcome::{ActionCoverage, Counterexample, Cut, Finding, NO_GOAL, Outcome, PropertyOutcome, Step};
 pub use traversal::Traversal;
 pub(crate) use undecided::PROBE_STEPS;

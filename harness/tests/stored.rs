@@ -23,6 +23,17 @@ fn a_counterexample_of_a_plain_model_replays() {
 }
 
 #[test]
+fn a_counterexample_with_omitted_states_replays_by_its_actions() {
+    let registry = Registry::new().plain("overfull", "A bounded queue.", || Queue { limit: 3 });
+    let file = Path::new("../tests/data/counterexamples/d6af6282/overfull-7ca7cf219b.json");
+    let (mut saved, case) = replay::load(&registry, file).unwrap();
+    for step in &mut saved.steps {
+        step.state = "(omitted to save space)".into();
+    }
+    assert_eq!(case.subject.replay(&saved), Replay::Reproduced(None));
+}
+
+#[test]
 fn a_counterexample_of_actors_replays() {
     let registry = |counts_repeats| Registry::new().actors("naive-tally", "A tally.", move || tally(counts_repeats));
     let file = "ee811736/naive-tally-f7a7769f9a.json";

@@ -39,7 +39,7 @@ pub(crate) fn probe_beyond_boundary(
         let probe = Probe { model, formula: &claim.formula, stop, has_panicked: Cell::new(false) };
         if !probe.meets_goal(path.last(), state.into())? {
             return Ok(Path::to(model.original(), log, state.into()).map(|path| {
-                let steps = path.describe(model.original(), None, None).steps;
+                let steps = path.describe(model.original());
                 Some(Undecided { property: claim.name.to_owned(), steps, has_panicked: probe.has_panicked.get() })
             }));
         }

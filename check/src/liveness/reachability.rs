@@ -41,7 +41,7 @@ impl Behaviour {
     /// Returns the path of the model that this stands for, and the index of the state to which it returns.
     pub(crate) fn replay(&self, model: OrderedModel<'_>, log: &TraceLog) -> Result<(Path, Option<usize>), Unsteady> {
         let mut path = Path::to(model, log, self.start.into())?;
-        let back_to = self.back_to.map(|place| path.steps().len() - 1 + place);
+        let back_to = self.back_to.map(|place| path.length() - 1 + place);
         for &place in &self.steps {
             path.follow(model, place)?;
         }

@@ -58,6 +58,11 @@ pub fn judge<D: Describe>(model: &D, (property, kind): (&str, &str), path: &Path
     judge_among(&model.claims(), model, (property, kind), path, most_searched)
 }
 
+/// Returns whether the last step of a behaviour is enough to judge a property of this kind.
+pub fn is_judged_by_end(kind: &str) -> bool {
+    ["always", "step", "refinement", "deadlock", "always-can"].contains(&kind)
+}
+
 /// Judges like [`judge`], with claims that the caller has already computed, since that takes time.
 pub fn judge_among<D: Describe>(
     claims: &[Temporal<D>],

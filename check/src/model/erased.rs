@@ -12,9 +12,10 @@ use proofmark_vocabulary::{
 use stateright::Path;
 use std::any::Any;
 use std::cell::LazyCell;
+use std::collections::HashMap;
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// A model with its type erased. It gives the same answers and the same fingerprints as the model itself.
 #[derive(Clone)]
@@ -24,6 +25,8 @@ pub struct AnyModel {
     original: Option<Arc<AnyModel>>,
     /// The requests of a test, if any. They change the model's properties.
     query: Option<Arc<Query>>,
+    /// The properties that judge counterexamples, once the first one is found.
+    claims_by_name: Arc<OnceLock<HashMap<&'static str, Temporal<AnyModel>>>>,
 }
 
 /// A state of an [`AnyModel`].
@@ -37,7 +40,7 @@ pub struct AnyAction(Arc<dyn ErasedAction>);
 impl AnyModel {
     /// Erases the type of a model.
     pub fn new<D: Describe>(model: Arc<D>) -> Self {
-        Self { erased: model, original: None, query: None }
+        Self { erased: model, original: None, query: None, claims_by_name: Arc::default() }
     }
 
     /// Declares that this model packs another: it has the same states, properties and lists of actions, and unequal
@@ -54,6 +57,12 @@ impl AnyModel {
     /// Returns the requests of a test, if any.
     pub(crate) fn query(&self) -> Option<&Query> {
         self.query.as_deref()
+    }
+
+    /// Returns the property with this name. Unlike [`Describe::claims`], it lists the properties only once.
+    pub(crate) fn claim(&self, name: &str) -> Option<&Temporal<Self>> {
+        let by_name = || Describe::claims(self).into_iter().map(|claim| (claim.name, claim)).collect();
+        self.claims_by_name.get_or_init(by_name).get(name)
     }
 
     /// Returns the states that a search by fingerprints compares with `==`, unless it has few.
@@ -134,7 +143,12 @@ impl AnyAction {
 /// Returns the model with the requests of a test.
 pub fn with_query(model: &AnyModel, query: &Arc<Query>) -> AnyModel {
     let original = model.original.as_ref().map(|original| Arc::new(with_query(original, query)));
-    AnyModel { erased: Arc::clone(&model.erased), original, query: Some(Arc::clone(query)) }
+    AnyModel {
+        erased: Arc::clone(&model.erased),
+        original,
+        query: Some(Arc::clone(query)),
+        claims_by_name: Arc::default(),
+    }
 }
 
 /// Returns an action that carries a note. It equals the plain action, and has the same text.

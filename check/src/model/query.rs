@@ -1,13 +1,13 @@
 //! The requests of a test that go beyond the model's own properties, and the paths that its search has found.
 
-use super::behaviour::Path;
-use super::erased::{AnyAction, AnyModel, AnyState};
-use crate::results::{Counterexample, Step};
+use super::erased::{AnyAction, AnyState};
+use crate::results::Counterexample;
 use proofmark_child::internal::lock;
 use proofmark_vocabulary::{Describe, Formula, Temporal};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Mutex;
 
-/// The requests of a test for one check. They travel with the [`AnyModel`], so every kind of search obeys them.
+/// The requests of a test for one check. They travel with the `AnyModel`, so every kind of search obeys them.
 #[derive(Default)]
 pub struct Query {
     /// Whether a deadlock is a violation even if the model does not say so.
@@ -40,7 +40,8 @@ pub struct FoundPaths(Mutex<Vec<FoundPath>>);
 
 struct FoundPath {
     property: &'static str,
-    steps: Vec<Step>,
+    /// The [`digest`] of its counterexample.
+    digest: u64,
     initial: AnyState,
     actions: Vec<AnyAction>,
 }
@@ -80,15 +81,27 @@ impl Sought {
 impl FoundPaths {
     /// Returns the initial state and the actions of the counterexample that the check has returned for a property.
     pub fn get(&self, property: &str, counterexample: &Counterexample) -> Option<(AnyState, Vec<AnyAction>)> {
+        let digest = digest(counterexample);
         let paths = lock(&self.0);
         // A check may search several times, and the last search has the result.
-        let found = paths.iter().rfind(|found| found.property == property && found.steps == counterexample.steps)?;
+        let found = paths.iter().rfind(|found| found.property == property && found.digest == digest)?;
         Some((found.initial.clone(), found.actions.clone()))
     }
 
-    pub(crate) fn add(&self, property: &'static str, counterexample: &Counterexample, path: Path<AnyModel>) {
-        let steps = counterexample.steps.clone();
-        let found = FoundPath { property, steps, initial: path.states[0].clone(), actions: path.actions };
-        lock(&self.0).push(found);
+    pub(crate) fn add(
+        &self,
+        property: &'static str,
+        found: &Counterexample,
+        initial: AnyState,
+        actions: Vec<AnyAction>,
+    ) {
+        lock(&self.0).push(FoundPath { property, digest: digest(found), initial, actions });
     }
+}
+
+/// Returns a hash of the steps, which saves a copy of them.
+fn digest(counterexample: &Counterexample) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    counterexample.steps.hash(&mut hasher);
+    hasher.finish()
 }

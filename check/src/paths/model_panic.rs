@@ -1,6 +1,7 @@
 //! Text of a panic in the model: the steps to the state where it happened, the state, and the action or property.
 
 use super::path::Path;
+use super::state_budget::{StateBudget, unless_too_large};
 use super::trace_log::TraceLog;
 use crate::collections::distinct::equal;
 use crate::model::{AnyAction, AnyModel, AnyState, Order, OrderedModel, Unsteady};
@@ -117,8 +118,8 @@ impl ModelPanic {
         }
         let state = state.as_ref().or_else(|| path.map(Path::last));
         // A path without a step shows the state already.
-        if let Some(state) = state.filter(|_| path.is_none_or(|path| path.steps().len() > 1)) {
-            text.add_lines("state", &UNSTYLED.state(&shown(model, state)));
+        if let Some(state) = state.filter(|_| path.is_none_or(|path| path.length() > 1)) {
+            text.add_state(model, state);
         }
         let action = state.and_then(|state| text.find_action(model, state, question));
         if let Some(action) = &action {
@@ -148,8 +149,8 @@ impl ModelPanic {
     ) -> Self {
         let mut text = Self { context: "the model panicked\n".to_owned(), panic, is_unsteady: false };
         text.add_steps(model, path);
-        if path.steps().len() > 1 {
-            text.add_lines("state", &UNSTYLED.state(&shown(model, path.last())));
+        if path.length() > 1 {
+            text.add_state(model, path.last());
         }
         let action = match (action, property) {
             (None, None) => text.find_action(model, path.last(), Question::Actions),
@@ -166,13 +167,23 @@ impl ModelPanic {
         text
     }
 
+    /// Adds the steps, unless the model does not take them again.
     fn add_steps(&mut self, model: OrderedModel<'_>, path: &Path) {
-        let steps = path.steps().map(|(action, state)| Step {
-            action: action.map(|action| words(model.any, action)),
-            kind: None,
-            state: shown(model, state),
-        });
-        self.add_lines("steps", &UNSTYLED.behaviour(&steps.collect::<Vec<_>>(), None));
+        let mut budget = StateBudget::new(path.length(), &shown(model, path.last()));
+        let mut steps = Vec::with_capacity(path.length());
+        let mut states = path.steps();
+        while let Ok(Some((action, state))) = isolate(|| states.next()) {
+            let state = budget.admit(steps.len(), &|| shown(model, &state));
+            steps.push(Step { action: action.map(|action| words(model.any, action)), kind: None, state });
+        }
+        if steps.len() == path.length() {
+            self.add_lines("steps", &UNSTYLED.excerpt(&steps, None));
+        }
+    }
+
+    /// Adds a state, unless it is too large to show.
+    fn add_state(&mut self, model: OrderedModel<'_>, state: &AnyState) {
+        self.add_lines("state", &UNSTYLED.state(&unless_too_large(shown(model, state))));
     }
 
     /// Returns the action that the question is about.

@@ -3,12 +3,13 @@
 pub use super::renamed_properties::current_name;
 
 use super::outcome::{Counterexample, Step};
-use super::verdict::{CheckRequest, Judgement};
+use super::verdict::{CheckRequest, JudgedProperty, Judgement};
 use proofmark_vocabulary::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::io;
 
 /// A counterexample with all that is needed to replay it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,19 +46,28 @@ pub const SCHEMA: u32 = 1;
 /// Returns the ID of a counterexample: the model's name and a hash of its identifying content. It is the same on every
 /// run and machine.
 pub fn id(request: &CheckRequest, property: &str, found: &Counterexample) -> String {
-    let content = serde_json::json!([
-        SCHEMA,
-        request.model,
-        request.bound,
-        request.constants_by_name(),
-        request.mutant,
-        property,
-        request.symmetry,
-        found.steps,
-        found.back_to
-    ]);
-    let digest = Sha256::digest(content.to_string());
-    format!("{}-{}", request.model, hex(&digest[..ID_BYTES]))
+    let CheckRequest { model, bound, mutant, symmetry, .. } = request;
+    let constants = request.constants_by_name();
+    let content = (SCHEMA, model, bound, constants, mutant, property, symmetry, &found.steps, found.back_to);
+
+    let mut hasher = Hasher(Sha256::new());
+    // All keys are strings, and hashing never fails.
+    let _ = serde_json::to_writer(&mut hasher, &content);
+    format!("{model}-{}", hex(&hasher.0.finalize()[..ID_BYTES]))
+}
+
+/// Hashes a text as it is written. A tree of JSON values would take a kilobyte for each step.
+struct Hasher(Sha256);
+
+impl io::Write for Hasher {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Bytes in hexadecimal.
@@ -90,23 +100,26 @@ pub fn keep(request: &CheckRequest, property: &str, kind: &str, found: Counterex
 
 /// The counterexamples of a judgement as they are kept, each with its ID.
 pub fn counterexamples(judgement: &Judgement) -> impl Iterator<Item = (String, Saved)> {
-    judgement.properties.iter().filter_map(|property| {
-        let kept = property.counterexample.as_ref()?;
-        let saved = Saved {
-            schema: SCHEMA,
-            model: judgement.model.clone(),
-            bound: judgement.bound.clone(),
-            constants: judgement.constants.clone(),
-            mutant: judgement.mutant.clone(),
-            property: property.name.clone(),
-            kind: property.kind.to_owned(),
-            symmetry: judgement.symmetry,
-            steps: kept.behaviour.steps.clone(),
-            back_to: kept.behaviour.back_to,
-            explanation: kept.behaviour.explanation.clone(),
-        };
-        Some((kept.id.clone(), saved))
-    })
+    judgement.properties.iter().filter_map(|property| counterexample_of(judgement, property))
+}
+
+/// Returns the counterexample to one property of a judgement as it is kept, with its ID.
+pub fn counterexample_of(judgement: &Judgement, property: &JudgedProperty) -> Option<(String, Saved)> {
+    let kept = property.counterexample.as_ref()?;
+    let saved = Saved {
+        schema: SCHEMA,
+        model: judgement.model.clone(),
+        bound: judgement.bound.clone(),
+        constants: judgement.constants.clone(),
+        mutant: judgement.mutant.clone(),
+        property: property.name.clone(),
+        kind: property.kind.to_owned(),
+        symmetry: judgement.symmetry,
+        steps: kept.behaviour.steps.clone(),
+        back_to: kept.behaviour.back_to,
+        explanation: kept.behaviour.explanation.clone(),
+    };
+    Some((kept.id.clone(), saved))
 }
 
 impl Saved {

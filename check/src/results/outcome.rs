@@ -103,25 +103,32 @@ pub struct Counterexample {
 }
 
 /// A state of a behaviour, and the action that led to it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Step {
     /// The action in words; `None` for the initial state.
     pub action: Option<String>,
     /// The action's kind, where the model names kinds.
     pub kind: Option<String>,
-    /// The state.
+    /// The state, or a placeholder if it [is omitted](Self::is_state_omitted).
     pub state: Value,
 }
 
 impl Step {
     /// Returns the displayed form of a state and of the action that led to it.
     pub fn of<D: Describe>(model: &D, action: Option<&D::Action>, state: &D::State) -> Self {
+        Self::with_value(model, action, model.value(state))
+    }
+
+    /// Returns the displayed form of an action, with that of its state.
+    pub(crate) fn with_value<D: Describe>(model: &D, action: Option<&D::Action>, state: Value) -> Self {
         let kind = action.and_then(|action| model.action_kinds().get(model.action_kind(action)));
-        Self {
-            action: action.map(|action| model.action_in_words(action)),
-            kind: kind.map(ToString::to_string),
-            state: model.value(state),
-        }
+        Self { action: action.map(|action| model.action_in_words(action)), kind: kind.map(ToString::to_string), state }
+    }
+
+    /// Returns whether the step has only its action, because the states of its behaviour are too large. A replay then
+    /// accepts any state.
+    pub fn is_state_omitted(&self) -> bool {
+        matches!(&self.state, Value::Text(text) if text == OMITTED_STATE)
     }
 }
 
@@ -170,3 +177,6 @@ impl std::fmt::Display for Cut {
 
 /// The count of a property of behaviours whose goal no state within a test's bound satisfies.
 pub const NO_GOAL: (&str, u64) = ("states that satisfy the goal", 0);
+
+/// The placeholder for an omitted state. Stored files contain it, so it must not change.
+pub(crate) const OMITTED_STATE: &str = "(omitted to save space)";

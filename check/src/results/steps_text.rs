@@ -2,10 +2,12 @@
 
 use super::outcome::Step;
 use crate::display::state_text;
+use crate::display::text::plural;
 use proofmark_vocabulary::{Change, Value};
 use similar::DiffTag;
 use similar::algorithms::{Capture, Replace, myers};
 use std::fmt::Display;
+use std::ops::Range;
 
 /// Format of a behaviour's text. A style is displayed before the text that it applies to, and with `{:#}` after it.
 #[derive(Clone, Copy)]
@@ -29,20 +31,39 @@ pub const UNSTYLED: Format<'static> =
 impl Format<'_> {
     /// Returns the lines of a behaviour, without indentation. `back_to` is the step to which a lasso returns.
     pub fn behaviour(&self, steps: &[Step], back_to: Option<usize>) -> Vec<String> {
+        self.parts(steps, back_to, std::slice::from_ref(&(0..steps.len())))
+    }
+
+    /// Like [`Self::behaviour`], but a long behaviour has only its first and last steps, and the start of its loop.
+    pub fn excerpt(&self, steps: &[Step], back_to: Option<usize>) -> Vec<String> {
+        let length = steps.len();
+        if length <= MAX_WHOLE_STEPS {
+            return self.behaviour(steps, back_to);
+        }
+        let start_of_loop =
+            back_to.map_or(0..0, |start| start.min(length)..length.min(start.saturating_add(LOOP_STEPS)));
+        let tail = length - END_STEPS..length;
+        let start_of_loop = if start_of_loop.start < tail.start { start_of_loop } else { 0..0 };
+        self.parts(steps, back_to, &[0..END_STEPS, start_of_loop, tail])
+    }
+
+    /// Returns the lines of the steps in some ranges, which may overlap, and counts the steps between them.
+    fn parts(&self, steps: &[Step], back_to: Option<usize>, ranges: &[Range<usize>]) -> Vec<String> {
         let Self { strong, faint, .. } = self;
         let mut lines = Vec::new();
         let width = steps.len().saturating_sub(1).to_string().len();
-        for (at, step) in steps.iter().enumerate() {
-            let action = (self.escape)(step.action.as_deref().unwrap_or("initially"));
-            lines.push(format!("{at:>width$}  {strong}{action}{strong:#}"));
-            let mut told = match at.checked_sub(1).map(|before| &steps[before].state) {
-                None => self.state(&step.state),
-                Some(before) => self.changes(before, &step.state),
-            };
-            if told.is_empty() && at > 0 {
-                told.push(format!("{faint}nothing changes{faint:#}"));
+        let mut next = 0;
+        for range in ranges {
+            if range.start > next {
+                let omitted = plural(range.start - next, "more step", "more steps");
+                lines.push(format!("{:>width$}  {faint}{omitted}{faint:#}", "…"));
             }
-            lines.extend(told.into_iter().map(|line| format!("{:width$}    {line}", "")));
+            for at in next.max(range.start)..range.end {
+                let action = (self.escape)(steps[at].action.as_deref().unwrap_or("initially"));
+                lines.push(format!("{at:>width$}  {strong}{action}{strong:#}"));
+                lines.extend(self.effect(steps, at).into_iter().map(|line| format!("{:width$}    {line}", "")));
+            }
+            next = next.max(range.end);
         }
         match back_to {
             Some(start) if start + 1 == steps.len() => lines.push("and stays there for ever".to_owned()),
@@ -50,6 +71,16 @@ impl Format<'_> {
             None => {}
         }
         lines
+    }
+
+    /// Returns the changes of the step with this index, or its whole state if there are no two states to compare.
+    fn effect(&self, steps: &[Step], at: usize) -> Vec<String> {
+        let step = &steps[at];
+        let before = steps[..at].last().filter(|before| !before.is_state_omitted() && !step.is_state_omitted());
+        let Some(before) = before else { return self.state(&step.state) };
+        let changes = self.changes(&before.state, &step.state);
+        let faint = self.faint;
+        if changes.is_empty() { vec![format!("{faint}nothing changes{faint:#}")] } else { changes }
     }
 
     /// Returns the lines of a whole state, one for each field.
@@ -133,6 +164,12 @@ fn becomes(change: &Change) -> String {
         _ => whole,
     }
 }
+
+/// Number of steps up to which an excerpt is the whole behaviour.
+const MAX_WHOLE_STEPS: usize = 300;
+/// Number of steps that an excerpt has at each end, and at the start of a loop.
+const END_STEPS: usize = 50;
+const LOOP_STEPS: usize = 10;
 
 /// Characters beyond which a changed set is described by its difference.
 const WIDE: usize = 72;

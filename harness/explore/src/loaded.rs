@@ -183,7 +183,8 @@ impl LoadedModel {
         let Some(&first) = initial.first() else {
             return PathView { states: Vec::new(), steps: Vec::new(), changed: None };
         };
-        let is = |walk: &dyn Walk, id: StateId, step: &check::Step| walk.value(id) == step.state;
+        let is =
+            |walk: &dyn Walk, id: StateId, step: &check::Step| step.is_state_omitted() || walk.value(id) == step.state;
         let begin = saved.steps.first().and_then(|step| initial.into_iter().find(|&id| is(&**walk, id, step)));
         let changed =
             |at| Some(ChangedView { at, why: "the model has changed since the counterexample was stored".to_owned() });

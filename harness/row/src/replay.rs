@@ -16,7 +16,7 @@ pub(crate) use rerun::rerun;
 pub use script::{ReplayedScript, Script, is_script, run_script};
 
 use proofmark_check::Step;
-use proofmark_check::behaviour::{Path, judge};
+use proofmark_check::behaviour::{Path, is_judged_by_end, judge};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::same;
 use proofmark_check::state_text::{alike, differences};
@@ -71,7 +71,7 @@ fn retrace<D: Describe>(model: &D, saved: &Saved) -> Result<Vec<Vec<Branch<D>>>,
         return Err(changed(0)(Departure::NotInitial(Vec::new())));
     };
     // Where the end alone is judged, it does not matter by which way a state was reached.
-    let is_of_end = ["always", "step", "refinement", "deadlock", "always-can"].contains(&saved.kind.as_str());
+    let is_of_end = is_judged_by_end(&saved.kind);
     let mut levels = vec![initial(model, saved, first).map_err(changed(0))?];
     for (at, step) in rest.iter().enumerate() {
         let merges = is_of_end && at + 1 < rest.len();
@@ -210,7 +210,7 @@ fn enabled_in<D: Describe>(model: &D, state: &D::State) -> Vec<String> {
 /// Returns the state if it matches the step, or else its representative if symmetry reduction was used and that
 /// matches.
 fn matching<D: Describe>(model: &D, saved: &Saved, state: &D::State, step: &Step) -> Option<D::State> {
-    if alike(&model.value(state), &step.state) {
+    if step.is_state_omitted() || alike(&model.value(state), &step.state) {
         return Some(state.clone());
     }
     let representative = model.canonical(state).filter(|_| saved.symmetry)?;

@@ -16,6 +16,7 @@ mod oracle;
 mod pages;
 mod ready;
 mod simulation;
+mod sizes;
 mod stored;
 mod threads;
 mod turns;

@@ -8,14 +8,24 @@ use proofmark_check::internal::DEADLOCK;
 use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{AnyAction, AnyState};
 use proofmark_vocabulary::Describe;
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
+use std::collections::HashSet;
+use std::mem;
 use std::rc::Rc;
 
 /// A test and its checks so far.
 pub(crate) struct Discoveries {
     test: ModelTest,
     /// The first is the check of all properties. Each later one omits those that have a counterexample before it.
-    runs: RefCell<Vec<Rc<Run>>>,
+    checks: RefCell<Vec<Rc<Check>>>,
+    properties: OnceCell<Vec<Named>>,
+}
+
+/// A run that can be reduced to one property without copying the counterexamples of the others.
+struct Check {
+    run: Run,
+    /// The same run without properties and vacuities.
+    blank: Run,
 }
 
 /// The initial state and the actions of a path.
@@ -30,7 +40,7 @@ pub(super) struct Named {
 
 impl Discoveries {
     pub(super) fn new(test: ModelTest) -> Self {
-        Self { test, runs: RefCell::default() }
+        Self { test, checks: RefCell::default(), properties: OnceCell::new() }
     }
 
     /// Returns the names of all properties.
@@ -41,14 +51,15 @@ impl Discoveries {
     #[track_caller]
     pub(crate) fn assert_properties(&self) {
         if self.test.replay_pin(&|_| true).is_none() {
-            self.test.require_ok(&self.run(0));
+            self.test.require_ok(&self.check(0).run);
         }
     }
 
     #[track_caller]
     pub(crate) fn summary(&self) -> Summary {
-        let run = self.run_until(&|_| false);
-        assert!(run.judgement.complete, "{}", self.test.unanswered(&run, "not all states were counted"));
+        let check = self.check_until(&|_| false);
+        let run = &check.run;
+        assert!(run.judgement.complete, "{}", self.test.unanswered(run, "not all states were counted"));
         run.summary()
     }
 
@@ -90,16 +101,18 @@ impl Discoveries {
         }
     }
 
-    fn properties(&self) -> Vec<Named> {
-        let model = self.test.model();
-        let claims = model.claims().into_iter().map(|claim| Named { name: claim.name, kind: claim.formula.kind() });
-        let deadlock = model.forbids_deadlock().then_some(Named { name: DEADLOCK, kind: DEADLOCK });
-        claims.chain(deadlock).collect()
+    fn properties(&self) -> &[Named] {
+        self.properties.get_or_init(|| {
+            let model = self.test.model();
+            let claims = model.claims().into_iter().map(|claim| Named { name: claim.name, kind: claim.formula.kind() });
+            let deadlock = model.forbids_deadlock().then_some(Named { name: DEADLOCK, kind: DEADLOCK });
+            claims.chain(deadlock).collect()
+        })
     }
 
     #[track_caller]
     fn property(&self, name: &str) -> Named {
-        let Some(property) = self.properties().into_iter().find(|property| property.name == name) else {
+        let Some(&property) = self.properties().iter().find(|property| property.name == name) else {
             let advice = super::search::advice_on_unknown(name);
             panic!("{} has no property {name:?}; its properties are {:?}{advice}", self.test.name, self.names())
         };
@@ -116,17 +129,21 @@ impl Discoveries {
         let is_decided = |run: &Run| {
             run.judgement.properties.iter().any(|judged| is_it(judged) && judged.verdict != PropertyVerdict::Unknown)
         };
-        let mut run = if property.has_examples() {
-            self.test.run_for_example(property.name)
+        let check = if property.has_examples() {
+            Rc::new(Check::new(self.test.run_for_example(property.name)))
         } else {
-            Run::clone(&self.run_until(&is_decided))
+            self.check_until(&is_decided)
         };
-        assert!(is_decided(&run), "{}", self.test.unanswered(&run, &format!("`{}` is undecided", property.name)));
+        let whole = &check.run;
+        assert!(is_decided(whole), "{}", self.test.unanswered(whole, &format!("`{}` is undecided", property.name)));
 
-        if run.judgement.distinct > 0 {
-            run.judgement.vacuities = Vec::from_iter(vacuity_of(&run.judgement, property.name));
-        }
-        run.judgement.properties.retain(is_it);
+        let mut run = check.blank.clone();
+        run.judgement.vacuities = if whole.judgement.distinct > 0 {
+            Vec::from_iter(vacuity_of(&whole.judgement, property.name))
+        } else {
+            whole.judgement.vacuities.clone()
+        };
+        run.judgement.properties.extend(whole.judgement.properties.iter().find(|judged| is_it(judged)).cloned());
 
         let judged = &mut run.judgement.properties[0];
         if judged.verdict == PropertyVerdict::Expected {
@@ -152,30 +169,40 @@ impl Discoveries {
         self.test.require_ok(run);
     }
 
-    /// Returns the first run that is enough, or else the one that no violation has stopped.
+    /// Returns the first check that is enough, or else the one that no violation has stopped.
     #[track_caller]
-    fn run_until(&self, is_enough: &dyn Fn(&Run) -> bool) -> Rc<Run> {
+    fn check_until(&self, is_enough: &dyn Fn(&Run) -> bool) -> Rc<Check> {
         let mut index = 0;
         loop {
-            let run = self.run(index);
-            if is_enough(&run) || !run.has_stopped {
-                return run;
+            let check = self.check(index);
+            if is_enough(&check.run) || !check.run.has_stopped {
+                return check;
             }
             index += 1;
         }
     }
 
-    /// Returns the run with this index. All earlier ones must exist.
+    /// Returns the check with this index. All earlier ones must exist.
     #[track_caller]
-    fn run(&self, index: usize) -> Rc<Run> {
-        let mut runs = self.runs.borrow_mut();
-        if index == runs.len() {
-            let judged = runs.iter().flat_map(|run| &run.judgement.properties);
-            let violated: Vec<_> =
+    fn check(&self, index: usize) -> Rc<Check> {
+        let mut checks = self.checks.borrow_mut();
+        if index == checks.len() {
+            let judged = checks.iter().flat_map(|check| &check.run.judgement.properties);
+            let violated: HashSet<_> =
                 judged.filter(|judged| judged.counterexample.is_some()).map(|judged| judged.name.clone()).collect();
-            runs.push(Rc::new(self.test.run(&|name| !violated.iter().any(|violated| violated == name))));
+            checks.push(Rc::new(Check::new(self.test.run(&|name| !violated.contains(name)))));
         }
-        Rc::clone(&runs[index])
+        Rc::clone(&checks[index])
+    }
+}
+
+impl Check {
+    fn new(mut run: Run) -> Self {
+        let properties = mem::take(&mut run.judgement.properties);
+        let mut blank = run.clone();
+        blank.judgement.vacuities.clear();
+        run.judgement.properties = properties;
+        Self { run, blank }
     }
 }
 

@@ -3,9 +3,8 @@
 use super::explanation::explanation;
 use super::steps::{self, plain, plain_lines};
 use super::{model_failure, verdict};
-use proofmark_check::counterexample_file::{Saved, counterexamples};
+use proofmark_check::counterexample_file::{Saved, counterexample_of};
 use proofmark_check::source_location::Place;
-use proofmark_check::steps_text::{Format, UNSTYLED};
 use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{AnyModel, Step};
@@ -35,10 +34,9 @@ pub(crate) fn require_ok_of(model: Option<&AnyModel>, title: &str, judgement: &J
     }
 }
 
-/// Returns the indented lines of a behaviour.
+/// Returns the indented lines of a behaviour. A long one has only its first and its last steps.
 pub fn behaviour(steps: &[Step], back_to: Option<usize>) -> String {
-    let lines = steps::lines(&Format { escape: plain, ..UNSTYLED }, steps, back_to);
-    lines.iter().flat_map(|line| ["  ", line, "\n"]).collect()
+    steps::abridged(steps, back_to, MAX_LINES_OF_STEP)
 }
 
 /// Returns the report of a counterexample, without the lines about its files.
@@ -47,23 +45,23 @@ pub(super) fn counterexample(title: &str, saved: &Saved, stated: Option<&Place>)
     if let Some(reason) = &saved.explanation {
         let _ = writeln!(text, "{}", plain_lines(&explanation(reason)));
     }
-    text += &steps::abridged(&saved.steps, saved.back_to, MAX_LINES_OF_STEP);
+    text += &behaviour(&saved.steps, saved.back_to);
     if let Some(place) = stated {
         let _ = writeln!(text, "stated in: {place}");
     }
     text
 }
 
-/// Saves the counterexample of each violated property. Returns the first one, the names of the others, the lines
-/// about all their files, and advice on the page.
+/// Saves the counterexamples of the first violated properties. Returns the first one, the names of all others, the
+/// lines about the files, and advice on the page.
 fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> String {
-    let mut found: Vec<_> = counterexamples(judgement).collect();
     let mut text = String::new();
     let mut closing = String::new();
     let mut has_page = false;
+    let mut counterexamples = 0;
     for property in judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated) {
-        let index = found.iter().position(|(_, saved)| saved.property == property.name);
-        let kept = index.map(|index| found.swap_remove(index));
+        counterexamples += usize::from(property.counterexample.is_some());
+        let kept = if counterexamples <= MAX_SAVED { counterexample_of(judgement, property) } else { None };
         let stated = property.stated.as_ref();
         let name = plain(&property.name);
         let lines = match &kept {
@@ -80,6 +78,14 @@ fn violation(title: &str, judgement: &Judgement, model: Option<&AnyModel>) -> St
         }
     }
 
+    if counterexamples > MAX_SAVED {
+        let _ = writeln!(
+            closing,
+            "Only the first {MAX_SAVED} of {} counterexamples are saved. To see another, call \
+             `assert_no_discovery` of `checker!` with its property.",
+            count(counterexamples as u64)
+        );
+    }
     if has_page {
         closing += "Open the page to step through the counterexample.\n";
     }
@@ -111,5 +117,8 @@ pub(super) fn vacuous(title: &str, judgement: &Judgement) -> String {
     format!("{title} is vacuous: {}\n{advice}", plain(&judgement.vacuities.join("; ")))
 }
 
-/// Number of lines that a counterexample shows of a state or of its changes. The page has the whole states.
+/// Number of violated properties of one check that get a saved file and a page.
+const MAX_SAVED: usize = 5;
+
+/// Number of lines that a behaviour shows of a state or of its changes. The page has the whole states.
 const MAX_LINES_OF_STEP: usize = 100;

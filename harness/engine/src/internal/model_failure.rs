@@ -1,16 +1,19 @@
 //! A saved counterexample of a model: its replay as a pin, and its page.
 
+mod route;
+
 use super::environment::Pin;
 use super::explanation::explanation;
 use super::failure;
 use super::page::{Page, Place, Section, Step};
 use super::search::name_in_files;
-use proofmark_check::behaviour::{self, Path, Replay};
+use proofmark_check::AnyModel;
+use proofmark_check::behaviour::{self, Replay};
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_check::internal::DEADLOCK;
-use proofmark_check::state_text::alike;
-use proofmark_check::{AnyAction, AnyModel, AnyState};
-use proofmark_vocabulary::{Describe, Model};
+use proofmark_check::text::{count, plural};
+use proofmark_vocabulary::Describe;
+use route::{Route, follow};
 
 /// Returns whether a file has a counterexample to a property of the model with this name.
 pub(crate) fn belongs_to(saved: &Saved, name: &str, model: &AnyModel) -> bool {
@@ -30,8 +33,8 @@ pub(crate) fn belongs_to(saved: &Saved, name: &str, model: &AnyModel) -> bool {
 #[track_caller]
 pub(crate) fn replay(pin: &Pin, name: &str, model: &AnyModel, file: &str) -> bool {
     let Saved { property, kind, .. } = &pin.saved;
-    let paths = match follow(model, &pin.saved) {
-        Ok(paths) => paths,
+    let routes = match follow(model, &pin.saved) {
+        Ok(routes) => routes,
         Err(reason) => {
             pin.does_not_fit(&reason);
             return false;
@@ -39,11 +42,12 @@ pub(crate) fn replay(pin: &Pin, name: &str, model: &AnyModel, file: &str) -> boo
     };
 
     let mut doubt = None;
-    for path in &paths {
-        match behaviour::judge(model, (property, kind), path, MAX_SEARCHED) {
+    for route in &routes {
+        let replay = behaviour::judge(model, (property, kind), &route.judged_path(model, &pin.saved), MAX_SEARCHED);
+        match replay {
             Replay::Reproduced(explanation) => {
                 // The model may have changed, so the report has today's states.
-                let saved = Saved { steps: steps_of(model, path), explanation, ..pin.saved.clone() };
+                let saved = Saved { steps: route.describe(model), explanation, ..pin.saved.clone() };
                 let stated = Some(Place::of(file, property, kind)).filter(|place| place.line.is_some());
                 let lines = page(name, &saved, stated.as_ref(), Some(model)).save_for_pin(&pin.file).lines;
                 panic!("{}{lines}", failure::counterexample(name, &saved, stated.as_ref()));
@@ -68,25 +72,67 @@ pub(super) fn page(title: &str, saved: &Saved, stated: Option<&Place>, model: Op
         rule: format!("{title} violates `{}`", saved.property),
         explanation: reasons.into_iter().flatten().collect::<Vec<_>>().join("\n"),
         stated: stated.cloned(),
-        steps: saved.steps.iter().map(Step::from).collect(),
-        back_to: saved.back_to,
         ..Page::default()
     };
+    add_steps(&mut page, saved);
     let Some(model) = model else { return page };
-    let Some(path) = follow(model, saved).ok().and_then(|paths| paths.into_iter().next()) else { return page };
+    let Some(route) = follow(model, saved).ok().and_then(|routes| routes.into_iter().next()) else { return page };
 
-    page.lanes = model.processes();
-    page.steps[0].scene.sent = model.initial_messages(&path.states[0]);
-    for (index, action) in path.actions.iter().enumerate() {
-        page.steps[index + 1].scene = model.scene(&path.states[index], action, &path.states[index + 1]);
+    // The arrows and crashes in the lanes need every step.
+    if page.steps.len() == saved.steps.len() {
+        add_lanes(&mut page, model, &route);
     }
 
-    let clauses = model.clauses(&saved.property, &path.states[path.actions.len()]);
+    let clauses = model.clauses(&saved.property, route.last());
     if !clauses.is_empty() {
         let lines: Vec<_> = clauses.iter().map(|clause| format!("{:<5}  {}", clause.holds, clause.name)).collect();
         page.sections.push(Section { title: "Parts of the property, at the end".to_owned(), text: lines.join("\n") });
     }
     page
+}
+
+/// Adds the steps and the loop. In a long behaviour, one row stands for all steps but the first and the last ones.
+fn add_steps(page: &mut Page, saved: &Saved) {
+    let steps = &saved.steps;
+    if steps.iter().any(proofmark_check::Step::is_state_omitted) {
+        page.notes
+            .push("Some states are omitted because of their size. `discovery` of `checker!` returns all.".to_owned());
+    }
+    if steps.len() <= MAX_PAGE_STEPS {
+        page.steps = steps.iter().map(Step::from).collect();
+        page.back_to = saved.back_to;
+        return;
+    }
+
+    let gap = END_STEPS..steps.len() - END_STEPS;
+    page.steps = steps[..gap.start].iter().map(Step::from).collect();
+    page.steps.push(Step {
+        action: format!("… {}", plural(gap.len(), "more step", "more steps")),
+        ..Step::from(&steps[gap.end - 1])
+    });
+    for (number, step) in steps.iter().enumerate().skip(gap.end) {
+        let action = format!("step {}: {}", count(number as u64), step.action.as_deref().unwrap_or_default());
+        page.steps.push(Step { action, ..Step::from(step) });
+    }
+    page.notes.push("The page has only the first and the last steps. The saved file has all.".to_owned());
+
+    if let Some(start) = saved.back_to {
+        page.back_to = Some(if start + 1 >= gap.end { start + 1 - gap.len() } else { start.min(gap.start - 1) });
+        page.notes.push(format!("The loop returns to step {}.", count(start as u64)));
+    }
+}
+
+/// Adds the model's processes, and the messages and faults of each step.
+fn add_lanes(page: &mut Page, model: &AnyModel, route: &Route) {
+    page.lanes = model.processes();
+    let mut before = None;
+    for (step, (action, state)) in page.steps.iter_mut().zip(route.steps(model)) {
+        match before.as_ref().zip(action) {
+            Some((before, action)) => step.scene = model.scene(before, action, &state),
+            None => step.scene.sent = model.initial_messages(&state),
+        }
+        before = Some(state);
+    }
 }
 
 /// Returns a sentence that says how a behaviour violates a property, unless only its explanation can.
@@ -110,84 +156,9 @@ fn meaning(saved: &Saved) -> Option<&'static str> {
     })
 }
 
-/// A state that the saved actions lead to. There may be several, since a file has only the words of each action.
-struct Branch {
-    /// The index of the branch one step earlier.
-    parent: usize,
-    action: Option<AnyAction>,
-    state: AnyState,
-}
+/// Number of steps up to which a page has all, and the number that it otherwise has at each end.
+const MAX_PAGE_STEPS: usize = 10_000;
+const END_STEPS: usize = 1_000;
 
-/// Returns the behaviours that have the saved actions. Where some have the saved state too, it follows only those.
-///
-/// # Errors
-/// With a clause that says why there is none.
-fn follow(model: &AnyModel, saved: &Saved) -> Result<Vec<Path<AnyModel>>, String> {
-    let mut levels: Vec<Vec<Branch>> = Vec::new();
-    for (number, step) in saved.steps.iter().enumerate() {
-        let words = step.action.as_deref().unwrap_or_default();
-        let mut branches = match levels.last() {
-            Some(level) => successors(model, level, words),
-            None => model.init_states().into_iter().map(|state| Branch { parent: 0, action: None, state }).collect(),
-        };
-        branches.retain(|branch| model.within_boundary(&branch.state));
-
-        let is_saved = |branch: &Branch| alike(&model.value(&branch.state), &step.state);
-        if branches.len() > 1 && branches.iter().any(is_saved) {
-            branches.retain(is_saved);
-        }
-        if branches.is_empty() {
-            return Err(format!("the model does not allow its step {number}, {words}"));
-        }
-        if branches.len() > MAX_BRANCHES {
-            return Err(format!("more than {MAX_BRANCHES} behaviours fit its step {number}"));
-        }
-        levels.push(branches);
-    }
-
-    let ends = 0..levels.last().ok_or("it has no steps")?.len();
-    let paths: Vec<_> = ends.map(|end| path_to(&levels, end, saved.back_to)).filter(Path::is_closed).collect();
-    if paths.is_empty() {
-        return Err("its last step does not close its loop".to_owned());
-    }
-    Ok(paths)
-}
-
-fn successors(model: &AnyModel, level: &[Branch], words: &str) -> Vec<Branch> {
-    let mut branches: Vec<Branch> = Vec::new();
-    for (parent, branch) in level.iter().enumerate() {
-        let mut actions = Vec::new();
-        model.actions(&branch.state, &mut actions);
-        for action in actions.into_iter().filter(|action| model.action_in_words(action) == words) {
-            // A model may list an action twice.
-            let is_known =
-                branches.iter().any(|known| known.parent == parent && known.action.as_ref() == Some(&action));
-            if !is_known && let Some(state) = model.next_state(&branch.state, action.clone()) {
-                branches.push(Branch { parent, action: Some(action), state });
-            }
-        }
-    }
-    branches
-}
-
-fn path_to(levels: &[Vec<Branch>], mut index: usize, back_to: Option<usize>) -> Path<AnyModel> {
-    let mut path = Path { states: Vec::new(), actions: Vec::new(), back_to };
-    for level in levels.iter().rev() {
-        let branch = &level[index];
-        path.states.push(branch.state.clone());
-        path.actions.extend(branch.action.clone());
-        index = branch.parent;
-    }
-    path.states.reverse();
-    path.actions.reverse();
-    path
-}
-
-fn steps_of(model: &AnyModel, path: &Path<AnyModel>) -> Vec<proofmark_check::Step> {
-    let actions = std::iter::once(None).chain(path.actions.iter().map(Some));
-    actions.zip(&path.states).map(|(action, state)| proofmark_check::Step::of(model, action, state)).collect()
-}
-
-const MAX_BRANCHES: usize = 256;
 /// Maximum number of states that are searched to judge an `always-can` property in the last state.
 pub(super) const MAX_SEARCHED: usize = 1_000_000;

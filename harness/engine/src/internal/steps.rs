@@ -10,7 +10,17 @@ use std::fmt::Write as _;
 
 /// Returns the lines of a behaviour, without indentation.
 pub fn lines(format: &Format<'_>, steps: &[Step], back_to: Option<usize>) -> Vec<String> {
-    let mut lines = format.behaviour(steps, back_to);
+    with_split_nodes(format, steps, format.behaviour(steps, back_to))
+}
+
+/// Returns the lines of a behaviour for a test's report, without indentation. A long one has only some of its steps.
+pub(super) fn excerpt(steps: &[Step], back_to: Option<usize>) -> Vec<String> {
+    let format = Format { escape: plain, ..UNSTYLED };
+    with_split_nodes(&format, steps, format.excerpt(steps, back_to))
+}
+
+/// Replaces the initial state in the lines of a behaviour, if it is that of a cluster.
+fn with_split_nodes(format: &Format<'_>, steps: &[Step], mut lines: Vec<String>) -> Vec<String> {
     if let Some(first) = steps.first()
         && let Some(split) = split_nodes(&first.state)
     {
@@ -21,10 +31,10 @@ pub fn lines(format: &Format<'_>, steps: &[Step], back_to: Option<usize>) -> Vec
     lines
 }
 
-/// Returns the indented lines of a behaviour for a test's report. Each step shows at most `max_lines` lines of its
-/// state or its changes, and long lines are truncated.
+/// Returns the indented lines of an [`excerpt`]. Each step shows at most `max_lines` lines of its state or its changes,
+/// and long lines are truncated.
 pub(super) fn abridged(steps: &[Step], back_to: Option<usize>, max_lines: usize) -> String {
-    let lines = lines(&Format { escape: plain, ..UNSTYLED }, steps, back_to);
+    let lines = excerpt(steps, back_to);
     let indent = indent_of_changes(steps);
 
     let mut text = String::new();

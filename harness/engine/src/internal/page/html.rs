@@ -13,18 +13,6 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
     let text = if is_small { fs::read_to_string(saved).ok() } else { None };
     let name = saved.file_name().unwrap_or_default().to_string_lossy();
 
-    let mut steps = Vec::new();
-    let mut before: Option<Cow<Value>> = None;
-    for step in &page.steps {
-        let state = step.state.as_ref().map(|state| match state {
-            Value::Text(text) => Cow::Owned(value_of(text)),
-            state => Cow::Borrowed(state),
-        });
-        let patch = state.as_deref().map(|state| patch(before.as_deref(), state));
-        steps.push(step_data(step, patch.as_ref()));
-        before = state.or(before);
-    }
-
     let quotes = source::at_locations(&format!("{}\n{}", page.explanation, page.rule), page.stated.as_ref());
     let sections = quotes.iter().chain(&page.sections);
     let sections: Vec<_> = sections.map(|it| json!({ "title": it.title, "text": it.text })).collect();
@@ -36,7 +24,6 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
         "stated": page.stated.as_ref().map(ToString::to_string),
         "source": page.stated.as_ref().and_then(source::statement),
         "lanes": page.lanes,
-        "steps": steps,
         "failing": page.failing,
         "loop": page.back_to,
         "sections": sections,
@@ -45,8 +32,36 @@ pub(super) fn render(page: &Page, saved: &Path, command: &str) -> String {
         "command": command,
         "saved": { "name": name, "text": text },
     });
-    // JSON has `<` only in strings. Without it, no text can end the element or start a comment.
-    TEMPLATE.replacen("@DATA@", &data.to_string().replace('<', "\\u003c"), 1)
+
+    let (head, tail) = TEMPLATE.split_once("@DATA@").expect("the page has a place for its data");
+    let mut html = format!("{head}{{\"steps\":[");
+    push_steps(&mut html, &page.steps);
+    html += "],";
+    // The other fields continue the same object.
+    html += &escaped(&data)[1..];
+    html + tail
+}
+
+/// Appends the steps one by one, since a tree of JSON values takes kilobytes for each.
+fn push_steps(html: &mut String, steps: &[Step]) {
+    let mut before: Option<Cow<Value>> = None;
+    for (index, step) in steps.iter().enumerate() {
+        let state = step.state.as_ref().map(|state| match state {
+            Value::Text(text) => Cow::Owned(value_of(text)),
+            state => Cow::Borrowed(state),
+        });
+        let patch = state.as_deref().map(|state| patch(before.as_deref(), state));
+        if index > 0 {
+            html.push(',');
+        }
+        *html += &escaped(&step_data(step, patch.as_ref()));
+        before = state.or(before);
+    }
+}
+
+/// Returns JSON without `<`, which it has only in strings. Then no text can end the element or start a comment.
+fn escaped(json: &Json) -> String {
+    json.to_string().replace('<', "\\u003c")
 }
 
 fn step_data(step: &Step, patch: Option<&Json>) -> Json {
