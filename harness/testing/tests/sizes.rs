@@ -71,6 +71,12 @@ fn a_violation_in_states_that_are_too_large_to_show_keeps_its_actions() {
 }
 
 #[test]
+fn a_stored_counterexample_with_omitted_states_replays() {
+    let file = std::path::absolute("../../tests/data/counterexamples/09966893/Chain-bf3cf300b4.json").unwrap();
+    Project::new().run("huge states", Some(&file)).has(&["Chain violates `below the top`", "pinned in: "]);
+}
+
+#[test]
 fn a_shortened_counterexample_is_a_whole_discovery() {
     let path = checker!(Chain { padding: HUGE, ..Chain::up_to(3) }).assert_any_discovery("below the top");
     assert_eq!(path.into_states().iter().map(|state| state.count).collect::<Vec<_>>(), [0, 1, 2, 3]);
