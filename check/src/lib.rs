@@ -76,7 +76,8 @@ pub mod internal {
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
-    pub use crate::results::NO_GOAL;
+    pub use crate::paths::describe_steps;
+    pub use crate::results::{NO_GOAL, OMITTED_STATE};
     pub use crate::runtime::write::{WriteError, write_atomically};
     pub use proofmark_child::internal::panic_text::panic_text;
     pub use stateright::Path as StaterightPath;

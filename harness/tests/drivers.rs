@@ -2,17 +2,17 @@
 //! own.
 
 use proofmark_harness::corpus::{self, PinnedResult};
-use proofmark_harness::explore::view::{AskedRun, StartView};
 use proofmark_harness::explore::ExplorerState;
+use proofmark_harness::explore::view::{AskedRun, StartView};
 use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Store;
 use proofmark_harness::testing::{drive, driver::Driver};
 use proofmark_harness::{cli, replay};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use stateright::{Model, Property};
 use std::process::{self, Command, ExitCode};
-use std::sync::atomic::AtomicBool;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use std::{env, fs, thread};
 

@@ -214,8 +214,9 @@ impl Config {
         self
     }
 
-    /// Limits the memory of the whole process. The default is 80 % of the memory that is available. A test shares
-    /// that with other processes that grow at the same time, such as the other tests of cargo-nextest.
+    /// Limits the memory of the whole process. The default is 80 % of the memory that is available, and at most 40 % of
+    /// what `ulimit -v` and `ulimit -d` allow. A test shares that with other processes that grow at the same time, such
+    /// as the other tests of cargo-nextest.
     pub fn max_memory(mut self, bytes: u64) -> Self {
         self.options.memory = Some(bytes);
         self
@@ -301,7 +302,7 @@ impl Config {
         self
     }
 
-    /// Continues after a violation, and names all violated properties.
+    /// Continues after a violation, names all violated properties, and saves the first five counterexamples.
     pub fn keep_going(mut self) -> Self {
         self.options.fail_fast = false;
         self

@@ -9,6 +9,7 @@ use crate::internal::pin::{self, Pin};
 use crate::replay::load;
 use crate::{InputError, Registry};
 use proofmark_conform::outcome::ConformVerdict;
+use proofmark_engine::internal::gaps::Accepted;
 use proofmark_input::excerpt::FileError;
 use std::path::{Path, PathBuf};
 
@@ -52,8 +53,11 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError
     let (saved, case) = load(registry, path)?;
     let refused = |error: InputError| FileError::new(format!("{}: {error}", path.display()));
     if saved.kind == driver::KIND {
-        let ReplaySummary { verdict, reason, .. } =
-            ReplaySummary::of(&driver::replay(registry, &saved, &()).map_err(refused)?);
+        let ReplaySummary { verdict, reason, .. } = ReplaySummary::of_file(
+            &driver::replay(registry, &saved, &()).map_err(refused)?,
+            path,
+            &Accepted::default(),
+        );
         return match verdict {
             ConformVerdict::Ok => Ok(PinnedResult::Holds),
             ConformVerdict::Vacuous | ConformVerdict::Incomplete => Err(refused(InputError::new(reason))),

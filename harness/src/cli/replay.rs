@@ -48,7 +48,7 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accepted)
         }
     };
     if saved.kind == driver::KIND {
-        return drivers::replay::run(session, path, &saved);
+        return drivers::replay::run(session, path, &saved, accepted);
     }
     let system = session.registry.systems().iter().find(|system| system.cluster.name == saved.model);
     let replay = || {

@@ -255,7 +255,7 @@ fn judge_pin(session: &Session<'_>, file: &Path, accepted: &Accepted) -> Result<
         Err(error) => return Err(error.into()),
     };
     if saved.kind == driver::KIND {
-        return drivers::replay::judge_pin(session, file, &saved);
+        return drivers::replay::judge_pin(session, file, &saved, accepted);
     }
     let judged = pin::judge(session.registry, &saved, &case);
     let mut judged = judged.map_err(|error| Failure::Usage(format!("{}: {error}", file.display())))?;

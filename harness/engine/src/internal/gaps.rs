@@ -29,3 +29,9 @@ proofmark_child::gap_kinds! {
     PARTIAL_PIN = "partial-pin", Vacuous,
         "The pin no longer reaches the step that failed. If the model was changed to rule that out, remove the pin.";
 }
+
+/// Returns the gap of a pin. `clause` says which of its steps the model has disabled.
+pub fn partial_pin(file: &std::path::Path, clause: &str) -> Gap {
+    let reason = format!("the pin {} was replayed only in part: {clause}", file.display());
+    PARTIAL_PIN.gap_of(&file.file_stem().unwrap_or_default().to_string_lossy(), reason)
+}

@@ -174,7 +174,7 @@ fn relay(out: &str, err: &str) {
     for index in (0..outs.len().max(errs.len())).rev() {
         print!("{}", outs.get(index).unwrap_or(&""));
         for line in errs.get(index).unwrap_or(&"").split_inclusive('\n') {
-            if UNCAPTURED.iter().any(|start| line.starts_with(start)) {
+            if line.starts_with(UNCAPTURED) {
                 let _ = io::stderr().write_all(line.as_bytes());
             } else {
                 eprint!("{line}");
@@ -239,5 +239,5 @@ const START: &str = "proofmark: the child process begins its work\n";
 const ALIGNMENT: &str = "proofmark: both streams of the child process are here\n";
 const ADVICE: &str = "Call `assert_ok` on the test's own thread, and make the code before it repeatable.";
 const LAST_LINES: usize = 5;
-/// The starts of our lines that libtest must show although the test passes.
-const UNCAPTURED: [&str; 2] = ["warning: test ", "warning: a thread has panicked"];
+/// The start of the one line that libtest must show although the test passes.
+const UNCAPTURED: &str = "warning: test ";

@@ -3,7 +3,9 @@
 mod alignment;
 
 pub use alignment::align;
-pub use proofmark_engine::internal::link::{KIND, Replay};
+use proofmark_engine::internal::gaps::{Accepted, partial_pin};
+use proofmark_engine::internal::link::{KIND, Replay};
+pub use std::path::Path;
 
 use crate::store::Saved;
 use crate::{InputError, Registry};
@@ -112,6 +114,16 @@ pub struct ReplaySummary {
 }
 
 impl ReplaySummary {
+    /// Summarises the replay of a file. It is *vacuous* if the model has disabled a step, unless that gap is accepted.
+    pub fn of_file(replay: &Replay, file: &Path, accepted: &Accepted) -> Self {
+        if let Replay::Passes { disabled: Some(clause), .. } = replay
+            && let Err(refusal) = accepted.check(&[partial_pin(file, clause)])
+        {
+            return Self { verdict: ConformVerdict::Vacuous, word: "changed", reason: refusal.text };
+        }
+        Self::of(replay)
+    }
+
     /// Summarises a replay.
     pub fn of(replay: &Replay) -> Self {
         let (verdict, reason) = match replay {

@@ -4,6 +4,7 @@ use crate::cli::conform::{code_of, style_of};
 use crate::cli::output::{STRONG, plain, plain_lines};
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, behaviour, panics};
+use proofmark_conform::gaps::Accepted;
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::internal::driver::{self, Replay, ReplaySummary};
 use proofmark_registry::store::Saved;
@@ -12,9 +13,9 @@ use serde_json::json;
 use std::path::Path;
 
 /// Repeats a failure, and prints its steps and its verdict.
-pub(in crate::cli) fn run(session: &mut Session<'_>, file: &Path, saved: &Saved) -> CommandResult {
+pub(in crate::cli) fn run(session: &mut Session<'_>, file: &Path, saved: &Saved, accepted: &Accepted) -> CommandResult {
     let replayed = repeat(session, file, saved)?;
-    let ReplaySummary { verdict, word, reason } = ReplaySummary::of(&replayed);
+    let ReplaySummary { verdict, word, reason } = ReplaySummary::of_file(&replayed, file, accepted);
     let Saved { model, bound, mutant, property, kind, .. } = saved;
     // The code may now fail in another way.
     let (property, steps) = match &replayed {
@@ -58,12 +59,15 @@ pub(in crate::cli) fn judge_pin(
     session: &Session<'_>,
     file: &Path,
     saved: &Saved,
+    accepted: &Accepted,
 ) -> Result<Option<(u8, String)>, Failure> {
-    let summary = ReplaySummary::of(&repeat(session, file, saved)?);
+    let summary = ReplaySummary::of_file(&repeat(session, file, saved)?, file, accepted);
     if summary.verdict == ConformVerdict::Ok {
         return Ok(None);
     }
-    Ok(Some((code_of(summary.verdict), plain(summary.headline()))))
+    // The line that accepts a gap follows its reason.
+    let reason = if summary.verdict == ConformVerdict::Vacuous { &summary.reason } else { summary.headline() };
+    Ok(Some((code_of(summary.verdict), plain(&reason.replace('\n', " ")))))
 }
 
 fn repeat(session: &Session<'_>, file: &Path, saved: &Saved) -> Result<Replay, Failure> {

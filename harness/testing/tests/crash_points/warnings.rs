@@ -1,4 +1,4 @@
-//! The lines that a test prints past the capture of its output. The tests of drivers include this file too.
+//! The lines that a test prints past the capture of its output.
 
 use std::process::Command;
 use std::{env, thread};

@@ -1,8 +1,9 @@
 //! A failed run as the page of its test.
 
 use super::divergence::Divergence;
-use super::transcript::{Failure, OMITTED_STATE, Rule, TranscriptStep};
+use super::transcript::{Failure, Rule, TranscriptStep};
 use crate::internal::page::{Compared, Page, Place, Scene, Section, Step, Value};
+use proofmark_check::internal::OMITTED_STATE;
 use proofmark_child::internal::panic_text::line_in;
 
 impl Divergence {

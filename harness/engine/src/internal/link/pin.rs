@@ -10,7 +10,7 @@ use super::run::{Context, Mode};
 use super::shrink::run_at_each_pace;
 use super::transcript::{Rule, Transcript};
 use super::{Link, Verdict};
-use crate::internal::gaps::{Gap, PARTIAL_PIN};
+use crate::internal::gaps::{Gap, partial_pin};
 use crate::internal::store::read_pin;
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
 use proofmark_check::internal::debug_line;
@@ -54,8 +54,7 @@ pub(super) fn judge(
     Ok(match replayed.map_err(|error| format!("cannot use the pin {}: {error}", file.display()))? {
         Replay::Passes { path, disabled, .. } => {
             if let Some(clause) = disabled {
-                let reason = format!("the pin {} was replayed only in part: {clause}", file.display());
-                gaps.push(PARTIAL_PIN.gap_of(&file.file_stem().unwrap_or_default().to_string_lossy(), reason));
+                gaps.push(partial_pin(file, &clause));
             }
             paths.push(path);
             None

@@ -5,7 +5,7 @@ use super::inbox::BACKTRACE;
 use super::kinds::kind_name;
 use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
 use super::run::Context;
-use proofmark_check::internal::debug_line;
+use proofmark_check::internal::{OMITTED_STATE, debug_line};
 use proofmark_check::text::{abridge, count, duration};
 use proofmark_check::{AnyState, Step, state_text};
 use proofmark_vocabulary::{Change, Describe, Message, Model, Scene, Value};
@@ -319,8 +319,6 @@ pub(super) fn name_of(comparison: Option<&String>) -> &str {
     comparison.map_or("result", String::as_str)
 }
 
-/// The placeholder for a state in the middle of a long run.
-pub(super) const OMITTED_STATE: &str = "(omitted to save space)";
 /// Number of steps at each end of a run that always have their states.
 const END_STEPS: usize = 60;
 /// Length of the texts of a run's states, after which only those of its last steps are kept.
