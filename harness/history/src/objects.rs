@@ -1,9 +1,11 @@
 //! Checks that a recorded history of a register, a key-value store, a lock or a queue is linearizable.
 
+mod budget;
 mod custom;
 mod decide;
 mod explain;
 mod hints;
+mod learning;
 mod lookahead;
 mod multi_register;
 mod prefix;
@@ -26,7 +28,6 @@ use crate::{Anomaly, CheckResult, Gap, HistoryError, Limits, Operation, Outcome,
 use decide::Key;
 use hints::Hints;
 use prefix::{Effort, Prefix, first_violation};
-use process_order::{Guide, Register};
 use spec::{Action, Rules, Spec};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use unique::Finding;
@@ -99,13 +100,12 @@ pub fn check(
 ) -> Result<CheckResult, HistoryError> {
     let checker = Checker::new(history, model, options);
     validate(history, &|operation| checker.rules.action(operation).map(drop))?;
-    let result = check_each_key(history, limits, &|indices| checker.check_key(indices, limits));
     let action = |index| checker.action(&Prefix::whole(history), index);
-    let guide = |history: &Prefix, steps: &[Step<Action>]| Guide {
-        register: Register::of(history, &checker.spec.initial, steps),
-        lookahead: lookahead::of(history, model, steps),
+    let by_positions = |indices: &[usize]| checker.check_key(indices, limits);
+    let search = |history: &Prefix, steps: &[Step<Action>], budget| {
+        process_order::search_built_in(history, model, options, steps, budget, limits)
     };
-    let mut result = process_order::check(result, history, &checker.spec, &action, &guide, limits);
+    let mut result = process_order::check(history, &action, &by_positions, &search, limits);
     if !result.anomalies.is_empty() {
         result.notes.extend(hints::keys_in_values(history, model));
     }

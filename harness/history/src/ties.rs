@@ -134,8 +134,15 @@ impl RecordedHistory {
     /// Returns the turn of an operation, if its process is sequential and positions lack a part of the order. An
     /// answered operation precedes those of its process that have a later turn.
     pub(crate) fn turn(&self, index: usize) -> Option<u32> {
-        let event = self.ties.events.get(self.operations()[index].invoked()).filter(|_| self.rounds() > 1)?;
-        Some(event.turn?.rank)
+        if self.rounds() < 2 {
+            return None;
+        }
+        Some(self.ties.events[self.operations()[index].invoked()].turn?.rank)
+    }
+
+    /// Returns the rank of an event's time among the distinct times. The history must have [rounds](Self::rounds).
+    pub(crate) fn instant(&self, position: usize) -> u32 {
+        self.ties.events[position].instant
     }
 
     /// Returns the same history with positions that keep the ties of other processes. Its operations have other
@@ -226,7 +233,7 @@ fn tied_processes(events: impl Iterator<Item = Event>) -> Vec<u32> {
 
 /// Returns the position of the completion, unless the operation may take effect after it.
 fn answered_at(operation: &Operation) -> Option<usize> {
-    operation.completed().filter(|_| operation.outcome() != Outcome::Info)
+    if operation.outcome() == Outcome::Info { None } else { operation.completed() }
 }
 
 #[cfg(test)]

@@ -2,8 +2,7 @@
 
 use super::decide::Key;
 use super::prefix::{Effort, Prefix, first_violation};
-use super::process_order::Guide;
-use super::{Step, check_each_key, process_order, validate, with_steps};
+use super::{Step, process_order, validate, with_steps};
 use crate::{CheckResult, HistoryError, Limits, Operation, RecordedHistory, Sequential, evidence};
 use std::hash::Hash;
 
@@ -97,9 +96,11 @@ pub fn check_with<S: Specification>(
     let decide = |prefix: &Prefix, indices: &[usize], effort: &Effort| {
         with_steps(indices, action, |steps| Key::new(prefix, steps, effort).check(&Subsets(specification)))
     };
-    let result = check_each_key(history, limits, &|indices| first_violation(history, indices, limits, &decide));
-    let guide = |_: &Prefix, _: &[Step<S::Action>]| Guide { register: None, lookahead: None };
-    let result = process_order::check(result, history, &Subsets(specification), &action, &guide, limits);
+    let by_positions = |indices: &[usize]| first_violation(history, indices, limits, &decide);
+    let search = |history: &Prefix, steps: &[Step<S::Action>], budget| {
+        process_order::search(history, &Subsets(specification), steps, budget, limits)
+    };
+    let result = process_order::check(history, &action, &by_positions, &search, limits);
     Ok(evidence::mark_if_vacuous(result, history, None))
 }
 

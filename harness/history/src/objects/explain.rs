@@ -217,7 +217,7 @@ pub(super) fn forked(history: &Prefix, one: SeenAppend, other: SeenAppend) -> Re
 /// Explains that the token of `overdue` does not exceed an earlier one, if that is so.
 pub(super) fn old_token(history: &Prefix, indices: &[usize], overdue: usize) -> Option<Refutation> {
     let operations = history.operations();
-    let token = |index: usize| token(&operations[index]).filter(|_| operations[index].function() == "acquire");
+    let token = |index: usize| if operations[index].function() == "acquire" { token(&operations[index]) } else { None };
     let old = token(overdue)?;
     let (greatest, other) = (indices.iter().filter(|&&index| index != overdue))
         .filter_map(|&index| Some((token(index)?, super::returned(history, index)?, index)))

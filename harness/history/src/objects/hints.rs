@@ -67,7 +67,7 @@ impl Hints<'_> {
         if let Some(failed) = failed {
             add_hint(failed, "failed, so it must have no effect");
         }
-        if let Some(write) = lookalike.filter(|_| !has_source) {
+        if !has_source && let Some(write) = lookalike {
             add_hint(write, "has the same digits, but a number and a string are different values");
         }
         if let Some(register) = register

@@ -3,8 +3,13 @@
 //! An unanswered transaction only writes, since its reads have no results. No order needs it if none of its values was
 //! read. If it is the only source of a value that was read, it took effect before that read completed. So none remains
 //! unanswered if values are unique.
+//!
+//! The search and the sweeps copy all registers in each step. So if values are unique, the search of [`learning`] runs
+//! first, and they only explain a violation among few registers.
 
+use super::budget::Budget;
 use super::decide::Key;
+use super::learning::{self, Registers};
 use super::prefix::{Effort, Prefix};
 use super::spec::{Action, Cell, Spec};
 use super::{Completion, Step, Verdict, explain, precedes, returned};
@@ -20,6 +25,16 @@ pub(super) fn check(
     steps: &[Step<Action>],
     effort: &Effort,
 ) -> Verdict {
+    if let Some(registers) = Registers::of(initial, steps, effort.limits) {
+        let is_small = registers.count() <= FEW_REGISTERS;
+        let budget = if is_small { Budget::of(steps.len()).impatient() } else { Budget::of(steps.len()) };
+        match learning::check(history, steps, registers, explain::unreduced, budget, effort.limits) {
+            Some(Ok(Some(_))) if is_small => {}
+            Some(verdict) => return verdict,
+            None => {}
+        }
+    }
+
     let read = values_read(history, initial, steps, effort.limits)?;
     let mut needed = Vec::with_capacity(steps.len());
     let mut witnesses = BTreeMap::new();
@@ -97,3 +112,6 @@ fn values_read<'a>(
     }
     Ok(read)
 }
+
+/// Largest number of registers that are cheap to copy.
+const FEW_REGISTERS: usize = 64;

@@ -1,66 +1,108 @@
 //! Searches for a linearization that also keeps the order within each process, where positions lack a part of it.
 //!
-//! The other algorithms need an interval order, so this search runs after they have found no violation. For a register
-//! with unique values, it never backtracks beyond the last write. Otherwise it may take exponential time, so it has a
-//! budget.
+//! For a register with unique values, the search never backtracks beyond the last write, and a string whose results
+//! show their pieces is such a register. Queues and multi-registers with unique values get the search of
+//! [`learning`], and all other objects a depth-first search with restarts. Both may take exponential time, so they have
+//! a budget.
+//!
+//! The other algorithms need an interval order, so they ignore this part of the order. That leaves them many more
+//! choices, so this search runs first. They run only if it finds no order, since they refute and explain better.
 
+use super::budget::Budget;
 use super::decide::Finite;
-use super::lookahead::{Lookahead, set_member};
+use super::learning::{self, Queue, Registers};
+use super::lookahead::{self, Lookahead, set_member};
 use super::prefix::Prefix;
 use super::spec::{Action, Spec};
-use super::{Step, Verdict, check_each_key, explain, returned, with_steps};
+use super::{Model, Options, Step, Verdict, check_each_key, explain, returned, strings, with_steps};
 use crate::{CheckResult, Gap, Limits, RecordedHistory, Sequential, Validity, Value};
 use foldhash::fast::FixedState;
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::hash::BuildHasher;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Checks the keys of a valid history again, with the order within each process.
-pub(super) fn check<S: Sequential<Response = ()> + Sync>(
-    mut result: CheckResult,
+/// Checks each key. `by_positions` checks one without the order that positions lack, and `search` with it.
+pub(super) fn check<A>(
     history: &RecordedHistory,
-    spec: &S,
-    action: &(dyn Fn(usize) -> Option<S::Operation> + Sync),
-    guide: &GuideOf<S::Operation, S::State>,
+    action: &(dyn Fn(usize) -> Option<A> + Sync),
+    by_positions: &(dyn Fn(&[usize]) -> Verdict + Sync),
+    search: &SearchKey<A>,
     limits: &Limits,
 ) -> CheckResult {
-    if history.rounds() < 2 || result.validity() != Validity::Valid {
-        return result;
+    if history.rounds() < 2 {
+        return check_each_key(history, limits, by_positions);
     }
     let whole = &Prefix::whole(history);
-    let unfinished = AtomicUsize::new(0);
-    let ordered = check_each_key(history, limits, &|indices| {
+    let has_given_up = AtomicBool::new(false);
+    let mut result = check_each_key(history, limits, &|indices| {
         with_steps(indices, action, |steps| {
             if !has_tie(whole, steps) {
+                return by_positions(indices);
+            }
+            let first = search(whole, steps, Budget::of(steps.len()).impatient());
+            if first == Some(Ok(None)) {
                 return Ok(None);
             }
-            Search::new(whole, spec, steps, guide(whole, steps)).run(limits).unwrap_or_else(|| {
-                unfinished.fetch_add(1, Ordering::Relaxed);
+            if let Some(refutation) = by_positions(indices)? {
+                return Ok(Some(refutation));
+            }
+            first.or_else(|| search(whole, steps, Budget::of(steps.len()))).unwrap_or_else(|| {
+                has_given_up.store(true, Ordering::Relaxed);
                 Ok(None)
             })
         })
     });
-    if ordered.validity() != Validity::Valid {
-        return ordered;
-    }
-    if unfinished.into_inner() > 0 {
+    if has_given_up.into_inner() && result.validity() == Validity::Valid {
         let note = "So many processes return and are called at equal times that their own order was checked in part.";
         result.add_gap(Gap::UncheckedOrder, note);
     }
     result
 }
 
-/// Describes the steps of a key.
-type GuideOf<'a, A, T> = dyn Fn(&Prefix, &[Step<A>]) -> Guide<T> + Sync + 'a;
+/// Searches the steps of a key. Returns `None` if it gives up.
+type SearchKey<'a, A> = dyn Fn(&Prefix, &[Step<A>], Budget) -> Option<Verdict> + Sync + 'a;
 
-/// The knowledge about a key that shortens its search.
-pub(super) struct Guide<T> {
-    pub(super) register: Option<Register>,
-    pub(super) lookahead: Option<Box<dyn Lookahead<T>>>,
+/// Searches the steps of a built-in model, with the best algorithm that applies.
+pub(super) fn search_built_in(
+    history: &Prefix,
+    model: Model,
+    options: &Options,
+    steps: &[Step<Action>],
+    budget: Budget,
+    limits: &Limits,
+) -> Option<Verdict> {
+    match model {
+        Model::Queue if let Some(queue) = Queue::of(history, steps) => {
+            learning::check(history, steps, queue, explain::against_process_order, budget, limits)
+        }
+        Model::MultiRegister if let Some(registers) = Registers::of(&options.initial, steps, limits) => {
+            learning::check(history, steps, registers, explain::against_process_order, budget, limits)
+        }
+        Model::Kv if let Some(actions) = strings::as_register(history, steps, limits) => {
+            let steps: Vec<_> = actions.iter().map(|(index, action)| Step { index: *index, action }).collect();
+            search_built_in(history, Model::CasRegister, &Options::default(), &steps, budget, limits)
+        }
+        _ => {
+            let spec = Spec::of(model, options);
+            let register = Register::of(history, &spec.initial, steps);
+            Search::new(history, &spec, steps, register, lookahead::of(history, model, steps)).run(budget, limits)
+        }
+    }
+}
+
+/// Searches the steps of any model.
+pub(super) fn search<S: Sequential<Response = ()>>(
+    history: &Prefix,
+    spec: &S,
+    steps: &[Step<S::Operation>],
+    budget: Budget,
+    limits: &Limits,
+) -> Option<Verdict> {
+    Search::new(history, spec, steps, None, None).run(budget, limits)
 }
 
 /// The values that the steps of a register need and write. They are numbered from 0, which is the initial one.
-pub(super) struct Register {
+struct Register {
     /// The value that each step must find.
     expected: Vec<Option<usize>>,
     /// The same, but only for the steps that every linearization has.
@@ -68,15 +110,17 @@ pub(super) struct Register {
     written: Vec<Option<usize>>,
     /// For each value, the number of remaining steps that need it.
     readers: Vec<usize>,
-    /// For each value, the number of remaining steps that write it.
-    writers: Vec<usize>,
     /// Whether no value is written twice.
     is_unique: bool,
+    /// If values repeat: each remaining answered step that needs one, after that value and the position of its return.
+    demands: BTreeSet<(usize, usize, usize)>,
+    /// If values repeat: the position of the call of each remaining step that writes one, after that value.
+    supplies: BTreeSet<(usize, usize)>,
 }
 
 impl Register {
     /// Returns `None` unless each step is a read, a write or a `cas`.
-    pub(super) fn of(history: &Prefix, initial: &Value, steps: &[Step<Action>]) -> Option<Self> {
+    fn of(history: &Prefix, initial: &Value, steps: &[Step<Action>]) -> Option<Self> {
         if !steps.iter().all(|step| matches!(step.action, Action::Read(_) | Action::Write(_) | Action::Cas(..))) {
             return None;
         }
@@ -108,16 +152,28 @@ impl Register {
             {
                 needed[step] = Some(value);
                 readers[value] += 1;
-                next = writer[value].filter(|_| is_unique);
+                next = if is_unique { writer[value] } else { None };
             }
         }
-        Some(Self { expected, needed, written, readers, writers, is_unique })
+        let demands = BTreeSet::new();
+        Some(Self { expected, needed, written, readers, is_unique, demands, supplies: BTreeSet::new() })
     }
 
-    /// Returns whether a step would replace a value that another step needs, and that none writes again.
+    /// Returns the earliest return among the remaining steps that need a repeated value, apart from one step.
+    fn first_demand(&self, value: usize, except: usize) -> Option<usize> {
+        let mut demands = self.demands.range((value, 0, 0)..(value + 1, 0, 0));
+        demands.find(|&&(.., step)| step != except).map(|&(_, returned, _)| returned)
+    }
+
+    /// Returns whether a step would replace a value that another step needs, and that none writes again in time.
     fn would_lose(&self, value: usize, step: usize) -> bool {
-        let own = usize::from(self.needed[step] == Some(value));
-        self.written[step].is_some() && self.readers[value] > own && self.writers[value] == 0
+        if self.written[step].is_none_or(|written| written == value) {
+            return false;
+        }
+        if self.is_unique {
+            return self.readers[value] > usize::from(self.needed[step] == Some(value));
+        }
+        self.first_demand(value, step).is_some_and(|end| self.supplies.range((value, 0)..(value, end)).next().is_none())
     }
 }
 
@@ -140,6 +196,9 @@ struct Search<'a, S: Sequential> {
     taken: u128,
 }
 
+/// The fingerprints of the taken steps and of the state, for each configuration that was reached.
+type Visited = HashSet<(u128, u128), FixedState>;
+
 /// A configuration on the path of the search.
 struct Frame<T> {
     /// The step that led here, unless the search cannot go back.
@@ -149,11 +208,44 @@ struct Frame<T> {
     value: usize,
     /// Number of the next steps that were tried.
     tried: usize,
+    /// The seed for their order among those that are about equally urgent.
+    seed: u64,
+}
+
+/// Decides when a search that is stuck goes back, and tries other choices first. Otherwise it would try all orders of
+/// the steps after a wrong choice. The search stays complete, since it remembers the dead ends.
+#[derive(Default)]
+struct Restarts {
+    /// The seed of new frames.
+    seed: u64,
+    /// Number of dead ends since the last progress.
+    dead_ends: usize,
+    /// The fewest answered steps that remained at a dead end since the last restart.
+    fewest: Option<usize>,
+}
+
+impl Restarts {
+    /// Counts a dead end. If a restart is due, returns the number of answered steps that remain after it.
+    fn after_dead_end(&mut self, remaining: usize, is_progress: bool) -> Option<usize> {
+        self.dead_ends = if is_progress { 1 } else { self.dead_ends + 1 };
+        self.fewest = Some(self.fewest.map_or(remaining, |fewest| fewest.min(remaining)));
+        if !self.dead_ends.is_multiple_of(DEAD_ENDS_PER_RESTART) {
+            return None;
+        }
+        self.seed += 1;
+        let distance = RESTART_DISTANCES[self.dead_ends / DEAD_ENDS_PER_RESTART % RESTART_DISTANCES.len()];
+        Some(self.fewest.take()? + distance)
+    }
 }
 
 impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
-    fn new(history: &'a Prefix, spec: &'a S, steps: &'a [Step<S::Operation>], guide: Guide<S::State>) -> Self {
-        let Guide { register, lookahead } = guide;
+    fn new(
+        history: &'a Prefix,
+        spec: &'a S,
+        steps: &'a [Step<S::Operation>],
+        register: Option<Register>,
+        lookahead: Option<Box<dyn Lookahead<S::State>>>,
+    ) -> Self {
         let mut search = Self {
             history,
             spec,
@@ -172,15 +264,22 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
                 search.set_remaining(step, true);
             }
         }
-        Self { register, ..search }
+        search.register = register;
+        for step in 0..steps.len() {
+            search.set_offered(step, true);
+        }
+        search
     }
 
     /// Returns `None` if the budget is spent, or the search would have to go back too far.
-    fn run(mut self, limits: &Limits) -> Option<Verdict> {
-        let mut path = VecDeque::from([Frame { step: None, state: self.spec.initial(), value: 0, tried: 0 }]);
+    fn run(mut self, mut budget: Budget, limits: &Limits) -> Option<Verdict> {
+        if self.is_unique() {
+            budget = budget.without_total();
+        }
+        let mut path = VecDeque::from([Frame { step: None, state: self.spec.initial(), value: 0, tried: 0, seed: 0 }]);
+        let mut restarts = Restarts::default();
         let mut is_truncated = false;
-        let mut visited: HashSet<_, FixedState> = HashSet::default();
-        let mut budget = LEAST_BUDGET + BUDGET_PER_OPERATION * self.steps.len();
+        let mut visited = Visited::default();
         // The fewest answered steps that remained so far, and the open ones among them.
         let mut furthest = (usize::MAX, Vec::new());
         while let Some(frame) = path.back_mut() {
@@ -204,16 +303,21 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
                 steps.extend(pending);
                 next = first_new(&steps);
             }
-            if !self.register.as_ref().is_some_and(|register| register.is_unique) {
-                budget = budget.checked_sub(work)?;
-            }
+            budget.spend(work, self.answered.len())?;
 
             let Some((at, step, state)) = next else {
-                if self.answered.len() < furthest.0 {
-                    furthest = (self.answered.len(), self.open(deadline).collect());
+                let remaining = self.answered.len();
+                let restart = restarts.after_dead_end(remaining, remaining < furthest.0);
+                if remaining < furthest.0 {
+                    furthest = (remaining, self.open(deadline).collect());
                 }
                 if let Some(step) = path.pop_back().and_then(|frame| frame.step) {
                     self.set_remaining(step, true);
+                }
+                if let Some(remaining) = restart
+                    && !self.is_unique()
+                {
+                    self.restart(&mut path, &mut visited, remaining, restarts.seed);
                 }
                 continue;
             };
@@ -227,9 +331,8 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
                 visited.clear();
                 furthest.0 = usize::MAX;
             }
-            path.push_back(Frame { step: (!is_settled).then_some(step), state, value, tried: 0 });
-            // The states of queues and strings are too large to keep them all.
-            if self.lookahead.is_some() && path.len() > LONGEST_PATH {
+            path.push_back(Frame { step: (!is_settled).then_some(step), state, value, tried: 0, seed: restarts.seed });
+            if self.lookahead.as_ref().is_some_and(|lookahead| path.len() > lookahead.longest_path()) {
                 path.pop_front();
                 is_truncated = true;
             }
@@ -244,6 +347,21 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
         Some(Ok(Some(explain::against_process_order(self.history, &shown, shown[0]))))
     }
 
+    /// Goes back until this many answered steps remain. The abandoned configurations may be visited again.
+    fn restart(&mut self, path: &mut VecDeque<Frame<S::State>>, visited: &mut Visited, remaining: usize, seed: u64) {
+        while path.len() > 1
+            && self.answered.len() < remaining
+            && let Some(Frame { step: Some(step), state, .. }) = path.pop_back()
+        {
+            visited.remove(&(self.taken, fingerprint(&state)));
+            self.set_remaining(step, true);
+        }
+        if let Some(frame) = path.back_mut() {
+            frame.tried = 0;
+            frame.seed = seed;
+        }
+    }
+
     /// Returns the answered steps that may come next, the most urgent first, and whether that is a single read. An
     /// allowed read needs no alternative.
     fn answered_candidates(&self, deadline: usize, frame: &Frame<S::State>) -> (Vec<usize>, bool) {
@@ -253,7 +371,36 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
             return (vec![read], true);
         }
         steps.sort_by_key(|&step| self.returned(step));
+        if !self.is_unique() {
+            self.remove_needless(&mut steps, frame.value);
+            self.vary_order(&mut steps, frame.seed);
+        }
         (steps, false)
+    }
+
+    /// Takes steps of a register in the order of their returns, and removes those that need not be tried next.
+    fn remove_needless(&self, steps: &mut Vec<usize>, value: usize) {
+        let Some(register) = &self.register else { return };
+        // Of two equal steps, the one that returns at an earlier instant precedes all that the other does.
+        let mut earliest = BTreeMap::new();
+        steps.retain(|&step| {
+            let (expected, end) = (register.expected[step], self.end(step));
+            expected.is_none_or(|expected| expected == value)
+                && *earliest.entry((expected, register.written[step])).or_insert(end) == end
+        });
+    }
+
+    /// Takes steps in the order of their returns, and shuffles those that are about equally urgent. A write
+    /// counts as less urgent than a `cas`, which has few opportunities.
+    fn vary_order(&self, steps: &mut [usize], seed: u64) {
+        let Some(&first) = steps.first() else { return };
+        let spread = u64::from(self.end(steps[steps.len() / 2]) - self.end(first));
+        steps.sort_by_cached_key(|&step| {
+            let is_write = self.register.as_ref().is_some_and(|register| register.expected[step].is_none());
+            let random = foldhash::quality::FixedState::with_seed(seed).hash_one((step, self.answered.len()));
+            let delay = if seed == 0 { 0 } else { random % (spread + 2) };
+            (u64::from(self.end(step)) + delay + if is_write { spread + 1 } else { 0 }, random)
+        });
     }
 
     /// Returns the unanswered steps that may come next, and adds the number of those that it considers to `work`.
@@ -274,6 +421,10 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
             helps && self.may_take(step, frame) && kinds.insert((register.expected[step], register.written[step]))
         });
         steps
+    }
+
+    fn is_unique(&self) -> bool {
+        self.register.as_ref().is_some_and(|register| register.is_unique)
     }
 
     fn may_take(&self, step: usize, frame: &Frame<S::State>) -> bool {
@@ -312,13 +463,23 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
             set_member(&mut self.pending, step, remains);
         }
 
-        let Some(register) = &mut self.register else { return };
-        let count = |count: &mut usize| *count = if remains { *count + 1 } else { *count - 1 };
-        if let Some(value) = register.needed[step] {
-            count(&mut register.readers[value]);
+        if let Some(register) = &mut self.register
+            && let Some(value) = register.needed[step]
+        {
+            register.readers[value] = if remains { register.readers[value] + 1 } else { register.readers[value] - 1 };
+        }
+        self.set_offered(step, remains);
+    }
+
+    /// Updates the demands and the supplies of a register with repeated values.
+    fn set_offered(&mut self, step: usize, remains: bool) {
+        let (invoked, returned) = (self.invoked(step), self.returned(step));
+        let Some(register) = self.register.as_mut().filter(|register| !register.is_unique) else { return };
+        if let Some((value, returned)) = register.expected[step].zip(returned) {
+            set_member(&mut register.demands, (value, returned, step), remains);
         }
         if let Some(value) = register.written[step] {
-            count(&mut register.writers[value]);
+            set_member(&mut register.supplies, (value, invoked), remains);
         }
     }
 
@@ -328,6 +489,11 @@ impl<'a, S: Sequential<Response = ()>> Search<'a, S> {
 
     fn returned(&self, step: usize) -> Option<usize> {
         returned(self.history, self.steps[step].index)
+    }
+
+    /// Returns the instant at which a step returns.
+    fn end(&self, step: usize) -> u32 {
+        self.returned(step).map_or(u32::MAX, |position| self.history.instant(position))
     }
 
     fn turn(&self, step: usize) -> Option<(usize, u32, usize)> {
@@ -357,10 +523,9 @@ fn fingerprint(value: impl std::hash::Hash) -> u128 {
     u128::from(high) << 64 | u128::from(low)
 }
 
-/// Numbers of next steps that the search of a key may consider.
-const LEAST_BUDGET: usize = 2_000_000;
-const BUDGET_PER_OPERATION: usize = 500;
-/// Number of steps that the search of a queue or a string can take back.
-const LONGEST_PATH: usize = 4096;
 /// Largest number of operations in an explanation.
 const SHOWN: usize = 24;
+/// Number of dead ends after which a search without progress restarts.
+const DEAD_ENDS_PER_RESTART: usize = 8;
+/// The numbers of steps that consecutive restarts take back. Each distance gets about the same share of the work.
+const RESTART_DISTANCES: [usize; 8] = [64, 8, 16, 8, 32, 8, 16, 8];

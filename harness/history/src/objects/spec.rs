@@ -150,7 +150,7 @@ impl<'a> Rules<'a> {
                 return Err(Problem::UnknownFunction(known));
             }
         };
-        Ok(action.filter(|_| !has_failed))
+        Ok(if has_failed { None } else { action })
     }
 }
 
@@ -310,7 +310,7 @@ impl Sequential for Spec {
             Action::Transaction(parts) => self.after_transaction(state, parts, is_pending),
             Action::Acquire(client, token) => {
                 let [is_held, _, last] = state.as_tuple()?;
-                let token = token.filter(|_| !is_pending);
+                let token = if is_pending { None } else { *token };
                 let is_allowed = !is_held.as_bool()? && (token.is_none() || token > last.as_int());
                 is_allowed.then(|| Value::list([true.into(), client.clone(), Value::from(token.or(last.as_int()))]))
             }

@@ -8,7 +8,7 @@ use super::explain::SeenAppend;
 use super::prefix::{Effort, Prefix};
 use super::spec::Action;
 use super::{Completion, Refutation, Step, Verdict, explain, precedes, returned};
-use crate::{Limits, Sequential};
+use crate::{Limits, Sequential, Value};
 use foldhash::fast::FixedState;
 use std::collections::HashMap;
 
@@ -50,6 +50,34 @@ pub(super) fn with_key(
         .map(|piece| Step { index: steps[piece].index, action: &edits[piece] })
         .collect();
     decide(&Key::new(history, &steps, effort), spec)
+}
+
+/// Returns the operations as those of a register with unique values, each after its index, if each result shows all its
+/// pieces. The register holds the last piece of the string, so an append that a get shows is a `cas`.
+pub(super) fn as_register(history: &Prefix, steps: &[Step<Action>], limits: &Limits) -> Option<Vec<(usize, Action)>> {
+    let writers = Writers::of(history, steps);
+    let Shown { extended, is_whole } = writers.shown(limits).ok()?.ok()?;
+    if writers.clears || !is_whole {
+        return None;
+    }
+
+    let value = |piece: Option<usize>| Value::from(piece.map(|piece| i64::from(piece as u32)));
+    let mut pieces = Vec::new();
+    let mut actions = Vec::with_capacity(steps.len());
+    for (piece, &Step { index, action }) in steps.iter().enumerate() {
+        let of_register = match (action, extended[piece]) {
+            (Action::Read(_), _) => {
+                limits.advance(0).ok()?;
+                writers.split(index, text(action), &mut pieces);
+                Action::Read(value(pieces.last().copied()))
+            }
+            _ if text(action).is_empty() => continue,
+            (Action::Append(_), Some(extended)) => Action::Cas(value(extended.previous), value(Some(piece))),
+            _ => Action::Write(value(Some(piece))),
+        };
+        actions.push((index, of_register));
+    }
+    Some(actions)
 }
 
 fn text(action: &Action) -> &[u8] {

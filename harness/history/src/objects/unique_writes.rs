@@ -100,7 +100,10 @@ impl Register<'_> {
     /// Records the reads and the successor of each value.
     fn record_uses(&mut self) -> Result<(), Evidence> {
         for (access, index) in self.accesses.iter().zip(0..) {
-            let Some(value) = access.read.filter(|_| self.witness(index).is_some()) else { continue };
+            let Some(value) = access.read else { continue };
+            if self.witness(index).is_none() {
+                continue;
+            }
             let uses = &mut self.values[value as usize];
             if value != 0 && uses.writer.is_none() {
                 return Err(self.evidence(Conflict::Unwritten, &[Some(index)]));

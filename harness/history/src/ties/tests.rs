@@ -1,3 +1,5 @@
+mod clients;
+
 use crate::invariants::{self, Invariant};
 use crate::objects::{self, Model};
 use crate::transactions::{self, Consistency, Workload};
@@ -182,59 +184,4 @@ fn a_queue_and_a_string_may_need_the_order_of_two_processes_at_one_instant() {
 
     let string = |seen| check(&rows(&format!("0,append,a,0,5 1,append,b,0,5 0,get,a,5,9 1,get,{seen},5,9")), Model::Kv);
     assert_eq!([string("ab").validity(), string("a").validity()], [Validity::Valid, Validity::Violated]);
-}
-
-/// Returns the history of a correct queue or string with a coarse clock.
-fn simulate_object(random: &mut fastrand::Rng, model: Model, processes: usize, steps: usize) -> RecordedHistory {
-    let mut text = "process,f,value,call,return\n".to_owned();
-    // The call of each process, and its function and value once it has taken effect.
-    let mut open = vec![(0, None::<String>); processes];
-    let mut queue = std::collections::VecDeque::new();
-    let mut string = String::new();
-    for step in 0..steps {
-        let (process, time) = (random.usize(..processes), step / processes);
-        if let (call, Some(operation)) = &open[process] {
-            writeln!(text, "{process},{operation},{call},{time}").unwrap();
-            open[process] = (time, None);
-            continue;
-        }
-        let fresh = format!("v{step}.");
-        open[process].1 = Some(match (model, random.u8(..10)) {
-            (Model::Queue, ..5) => {
-                queue.push_back(fresh.clone());
-                format!("enqueue,{fresh}")
-            }
-            (Model::Queue, _) => format!("dequeue,{}", queue.pop_front().unwrap_or_default()),
-            (_, 0) => {
-                string = fresh;
-                format!("put,{string}")
-            }
-            (_, ..5) => {
-                string += &fresh;
-                format!("append,{fresh}")
-            }
-            _ => format!("get,{string}"),
-        });
-    }
-    for (process, (call, operation)) in open.iter().enumerate() {
-        if let Some(operation) = operation {
-            writeln!(text, "{process},{operation},{call},").unwrap();
-        }
-    }
-    RecordedHistory::parse(&text).unwrap()
-}
-
-#[test]
-fn a_correct_queue_or_string_has_no_anomaly_and_rarely_a_gap() {
-    for model in [Model::Queue, Model::Kv] {
-        let mut unfinished = Vec::new();
-        for seed in 0..500 {
-            let result = check(&simulate_object(&mut fastrand::Rng::with_seed(seed), model, 5, 60), model);
-            assert!(result.anomalies.is_empty(), "{model:?}, seed {seed}: {result:?}");
-            if result.gaps.iter().any(|&(gap, _)| gap == Gap::UncheckedOrder) {
-                unfinished.push(seed);
-            }
-        }
-        assert!(unfinished.len() <= 5, "{model:?}: {unfinished:?}");
-    }
 }

@@ -93,7 +93,10 @@ impl Case {
     fn invocation(&mut self, serial: i64, object: &Object) -> (&'static str, Value) {
         let random = &mut self.random;
         let number = if self.is_unique { serial + 1 } else { random.i64(0..3) };
-        let current = object.registers.get(&Value::NIL).filter(|_| random.bool()).cloned();
+        let current = match object.registers.get(&Value::NIL) {
+            Some(value) if random.bool() => Some(value.clone()),
+            _ => None,
+        };
         let old = current.unwrap_or(if self.is_unique { serial + random.i64(-2..3) } else { random.i64(0..3) }.into());
         let text = ["", "a", "b", "ab", "ba", "é", "c"][random.usize(..7)];
         let text = Value::from(if self.is_unique { format!("{serial},") } else { text.to_owned() }.as_str());
