@@ -153,8 +153,16 @@ fn check_by_positions(
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
     let result = CheckResult::valid();
-    let mut checker =
-        Checker { history, options, limits, poller: limits.poller(), result, extents: Vec::new(), reads: None };
+    let mut checker = Checker {
+        history,
+        options,
+        limits,
+        poller: limits.poller(),
+        result,
+        extents: Vec::new(),
+        counts: BTreeMap::new(),
+        reads: None,
+    };
     let mut unread = None;
     for (key, indices) in history.by_key() {
         if let Err(reason) = limits.advance(indices.len() as u64) {
@@ -231,6 +239,8 @@ struct Checker<'a> {
     result: CheckResult,
     /// For each anomaly, the elements or operations that an anomaly of its kind affects, up to [`MAX_EXTENT`].
     extents: Vec<BTreeSet<Affected>>,
+    /// The subject of each note that is shared by all keys, with the index of the note and the sum of its counts.
+    counts: BTreeMap<&'static str, (usize, usize)>,
     /// The reads of all sets. They are collected when the first loss is found.
     reads: Option<Reads<'a>>,
 }
@@ -293,9 +303,11 @@ impl Checker<'_> {
         }
         let accounts_of =
             |at: usize| reads[at].operation.output().entries().unwrap_or_default().iter().map(|(name, _)| name);
-        if let Some(other) = (1..reads.len()).find(|&at| !accounts_of(at).eq(accounts_of(0))) {
+        if !self.result.notes.iter().any(|note| note.ends_with(DIFFERENT_ACCOUNTS))
+            && let Some(other) = (1..reads.len()).find(|&at| !accounts_of(at).eq(accounts_of(0)))
+        {
             let [one, other] = [0, other].map(|at| self.history.label(reads[at].index));
-            self.note(&format!("The reads at {one} and {other} have different accounts. A missing one counts as 0."));
+            self.result.notes.push(format!("The reads at {one} and {other} {DIFFERENT_ACCOUNTS}"));
         }
         let mut first = None;
         for &Indexed { index, operation: read } in reads {
@@ -372,10 +384,15 @@ impl Checker<'_> {
         }
     }
 
-    fn note(&mut self, note: &str) {
-        if !self.result.notes.iter().any(|known| known == note) {
-            self.result.notes.push(note.to_owned());
-        }
+    /// Adds to the count in a note, so that the report does not grow with the number of keys.
+    fn count(&mut self, subject: &'static str, count: usize) {
+        let notes = &mut self.result.notes;
+        let (index, sum) = self.counts.entry(subject).or_insert_with(|| {
+            notes.push(String::new());
+            (notes.len() - 1, 0)
+        });
+        *sum += count;
+        notes[*index] = format!("{subject}: {sum}.");
     }
 
     /// Adds its extent to each anomaly that occurs more than once.
@@ -420,13 +437,13 @@ pub(crate) fn whole_number(value: &Value) -> Option<i64> {
         let written = value.as_text().map_or_else(|| value.to_string(), str::to_owned);
         let number = written.trim_end_matches('M');
         let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        whole.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))
+        if fraction.bytes().all(|digit| digit == b'0') { whole.parse().ok() } else { None }
     })
 }
 
 /// Returns the position by which an operation has certainly taken effect.
 fn acknowledged_at(operation: &Operation) -> Option<usize> {
-    operation.completed().filter(|_| operation.outcome() == Outcome::Ok)
+    if operation.outcome() == Outcome::Ok { operation.completed() } else { None }
 }
 
 /// The sums of the positive and of the negative amounts among some adds.
@@ -455,6 +472,8 @@ pub(crate) fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> Sums {
     move |position| sums[amounts.partition_point(|&(at, _)| at < position)]
 }
 
+/// The end of the note about the first two reads of a bank that have different accounts.
+const DIFFERENT_ACCOUNTS: &str = "have different accounts. A missing one counts as 0.";
 /// Number of affected elements or operations that a sentence lists.
 const SHOWN: usize = 10;
 /// Number of them that are counted at most. Telling them apart takes many times the memory that the history does.

@@ -1,9 +1,9 @@
 //! Checks the eventually consistent counters of Maelstrom, in which only the final reads must be right.
 
 use super::{Checker, Indexed, SHOWN, acknowledged_at, is_final};
-use crate::Outcome;
 use crate::limits::{LimitReached, Poller};
 use crate::result::Halt;
+use crate::{Operation, Outcome};
 use std::collections::BTreeMap;
 
 /// The adds that a read may have seen.
@@ -13,6 +13,16 @@ struct Adds {
     certain: i128,
     /// For each amount, the number of unanswered or concurrent adds.
     optional: BTreeMap<i64, i128>,
+}
+
+/// A pass over the adds of a counter, for its final reads in the order of their invocations.
+struct Sweep<'a> {
+    /// The adds that no read has reached so far.
+    ahead: &'a [Indexed<'a>],
+    /// The other adds that were not acknowledged before the last read, each with its amount.
+    open: Vec<(&'a Operation, i64)>,
+    /// The sum of the rest.
+    certain: i128,
 }
 
 /// The least and the greatest of some consecutive sums.
@@ -31,9 +41,15 @@ impl Checker<'_> {
         // The final reads usually follow all adds, and so share their sums.
         let mut known = Adds::default();
         let mut sums = known.sums(&self.poller)?;
+        if finals.clone().next().is_some()
+            && let Some(add) = adds.iter().find(|add| add.operation.input().as_int().is_none())
+        {
+            return Err(self.refuse(add.index, "an add takes an integer"));
+        }
+        let mut sweep = Sweep { ahead: adds, open: Vec::new(), certain: 0 };
         for &read in finals.clone() {
             let value = self.counter_value(read.index)?;
-            let seen = self.adds_before(read, adds)?;
+            let seen = sweep.adds_before(read.operation, &self.poller)?;
             if seen != known {
                 sums = seen.sums(&self.poller)?;
                 known = seen;
@@ -75,19 +91,28 @@ impl Checker<'_> {
             self.result.undecided.get_or_insert(reason);
         }
     }
+}
 
-    fn adds_before(&self, read: Indexed<'_>, adds: &[Indexed<'_>]) -> Result<Adds, Halt> {
-        let mut seen = Adds::default();
-        for &Indexed { index, operation: add } in adds {
-            self.poller.poll()?;
-            let amount = add.input().as_int().ok_or_else(|| self.refuse(index, "an add takes an integer"))?;
-            if acknowledged_at(add).is_some_and(|position| position < read.operation.invoked()) {
-                seen.certain += i128::from(amount);
-            } else if Some(add.invoked()) < read.operation.completed() {
-                *seen.optional.entry(amount).or_default() += 1;
+impl Sweep<'_> {
+    fn adds_before(&mut self, read: &Operation, poller: &Poller) -> Result<Adds, LimitReached> {
+        let may_precede = |add: &Operation| Some(add.invoked()) < read.completed();
+        let (reached, ahead) = self.ahead.split_at(self.ahead.partition_point(|add| may_precede(add.operation)));
+        self.ahead = ahead;
+        self.open.extend(reached.iter().map(|add| (add.operation, add.operation.input().as_int().unwrap_or_default())));
+
+        let mut optional = BTreeMap::new();
+        for (add, amount) in std::mem::take(&mut self.open) {
+            poller.poll()?;
+            if acknowledged_at(add).is_some_and(|position| position < read.invoked()) {
+                self.certain += i128::from(amount);
+                continue;
             }
+            if may_precede(add) {
+                *optional.entry(amount).or_default() += 1;
+            }
+            self.open.push((add, amount));
         }
-        Ok(seen)
+        Ok(Adds { certain: self.certain, optional })
     }
 }
 

@@ -114,7 +114,9 @@ impl Checker<'_> {
             it.operation.outcome() == Outcome::Ok
                 && it.operation.output().as_tuple().is_some_and(|[step]| step.as_tuple::<1>().is_some())
         };
-        if let Some(poll) = operations.iter().find(is_bare) {
+        if self.result.notes.is_empty()
+            && let Some(poll) = operations.iter().find(is_bare)
+        {
             let at = self.history.label(poll.index);
             self.result
                 .notes

@@ -122,7 +122,7 @@ impl Checker<'_> {
             self.explain_first_loss(name, &lost, reads[reads.len() - 1].index);
         }
         if stale > 0 {
-            self.result.notes.push(format!("Elements that stale reads lack, but that were not lost: {stale}."));
+            self.count("Elements that stale reads lack, but that were not lost", stale);
         }
         if unread > 0 {
             let reason = format!("Elements that were added too late for the last read, and may be lost: {unread}.");
@@ -161,7 +161,7 @@ impl Checker<'_> {
         if let (Some(_), Some(dirty)) = (position(durability::LOST_ELEMENT), position(durability::DIRTY_READ)) {
             self.result.anomalies.remove(dirty);
             let count = self.extents.remove(dirty).len();
-            self.note(&format!("Further elements that were read and are gone, but were never acknowledged: {count}."));
+            self.count("Further elements that were read and are gone, but were never acknowledged", count);
         }
     }
 }

@@ -42,7 +42,7 @@ impl Checker<'_> {
         }
         let repeats: usize = tallies.values().map(|it| it.deliveries.saturating_sub(it.attempts)).sum();
         if repeats > 0 {
-            self.result.notes.push(format!("Deliveries that repeat a value, which the queue may do: {repeats}."));
+            self.count("Deliveries that repeat a value, which the queue may do", repeats);
         }
         let is_read = |it: &Indexed<'_>| it.operation.function() != "enqueue" && it.operation.outcome() == Outcome::Ok;
         let has_read = operations.iter().any(is_read);
@@ -105,7 +105,10 @@ impl Checker<'_> {
             let reason = format!("Values that never came out, and may be lost, since no drain follows them: {count}.");
             self.result.undecided.get_or_insert(reason);
         }
-        let Some(drain) = drain.filter(|_| !missing.is_empty()) else { return };
+        let Some(drain) = drain else { return };
+        if missing.is_empty() {
+            return;
+        }
 
         // An unanswered request may take effect at any time, but it excuses nothing once all drains have completed.
         let end = select("drain", Outcome::Ok).filter_map(|it| it.operation.completed()).max();
@@ -113,8 +116,7 @@ impl Checker<'_> {
         let dequeues = unanswered("dequeue").count();
         let count = missing.len();
         if count <= dequeues {
-            let note = format!("Values that never came out, but that unanswered dequeues may have taken: {count}.");
-            self.result.notes.push(note);
+            self.count("Values that never came out, but that unanswered dequeues may have taken", count);
         } else if let Some(other) = unanswered("drain").next() {
             let at = self.history.label(other.index);
             let reason = format!("Values that are lost, unless the unanswered drain at {at} took them: {count}.");

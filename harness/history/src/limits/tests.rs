@@ -1,5 +1,7 @@
 //! Reaches a limit in the middle of one large operation.
 
+mod sizes;
+
 use super::*;
 use crate::invariants::{self, Invariant};
 use crate::objects::{self, Model};
@@ -93,7 +95,7 @@ fn transactions_stop_within_an_operation() {
 fn a_search_with_large_states_stops_after_few_of_them() {
     let writes = format!("[{}]", many("[w # 1] [w -# 1]"));
     let text = call("txn", &writes, &writes) + &call("txn", "[[r 1 nil]]", "[[r 1 1]]");
-    let history = RecordedHistory::parse(&(text + &call("txn", "[[w 1 2]]", "[[w 1 2]]").repeat(200))).unwrap();
+    let history = RecordedHistory::parse(&(text + &call("txn", "[[w 1 1]]", "[[w 1 1]]").repeat(200))).unwrap();
     let check = |limits| objects::check(&history, Model::MultiRegister, &objects::Options::default(), &limits).unwrap();
     assert_eq!(check(Limits::default()).validity(), Validity::Valid);
     assert_eq!(check(after_looks(3)).validity(), Validity::Undecided);
