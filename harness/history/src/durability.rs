@@ -81,7 +81,7 @@ impl Updates {
     fn collect(objects: Objects, operations: &[Operation], poller: &Poller) -> Result<Self, LimitReached> {
         let mut by_object = HashMap::<_, Vec<_>, FixedState>::default();
         for (index, operation) in operations.iter().enumerate().filter(|(_, it)| it.outcome() != Outcome::Fail) {
-            let acknowledged = operation.completed().filter(|_| operation.outcome() == Outcome::Ok);
+            let acknowledged = if operation.outcome() == Outcome::Ok { operation.completed() } else { None };
             for (object, value) in writes(objects, operation) {
                 poller.poll()?;
                 let update = Update { operation: index, value, invoked: operation.invoked(), acknowledged };
@@ -95,8 +95,8 @@ impl Updates {
             }
         }
         let of_queue = |function, outcome| {
-            let operations = operations.iter().filter(|_| objects == Objects::Queues);
-            operations.filter(move |it| it.function() == function && it.outcome() == outcome)
+            let operations = if objects == Objects::Queues { operations } else { &[] };
+            operations.iter().filter(move |it| it.function() == function && it.outcome() == outcome)
         };
         let undelivered = of_queue("enqueue", Outcome::Ok).map(|enqueue| enqueue.input().clone()).collect();
         let unanswered = of_queue("dequeue", Outcome::Info).count();
@@ -192,7 +192,7 @@ impl Updates {
 
     /// Compares each balance with the sums of its transfers. An account that the read omits has the balance 0.
     fn wrong_balances(&self, read: &Operation, poller: &Poller) -> Result<Vec<Loss<'_>>, LimitReached> {
-        let Some(balances) = read.output().entries().filter(|_| read.function() == "read") else {
+        let ("read", Some(balances)) = (read.function(), read.output().entries()) else {
             return Ok(Vec::new());
         };
         let used = self.by_object.iter().filter(|([key, _], _)| key == read.key());

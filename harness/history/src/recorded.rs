@@ -154,9 +154,9 @@ impl RecordedHistory {
     pub fn label(&self, index: usize) -> String {
         let line = self.operations[index].line();
         let mut neighbours = [index.wrapping_sub(1), index + 1].into_iter().filter_map(|at| self.operations.get(at));
-        match line.filter(|_| neighbours.all(|other| other.line() != line)) {
-            Some(line) => format!("line {line}"),
-            None => format!("operation {}", self.origin(index) + 1),
+        match line {
+            Some(line) if neighbours.all(|other| other.line() != Some(line)) => format!("line {line}"),
+            _ => format!("operation {}", self.origin(index) + 1),
         }
     }
 

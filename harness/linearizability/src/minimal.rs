@@ -143,7 +143,7 @@ impl FailingHistory<'_> {
     /// spent.
     fn is_explained(&mut self, kept: &BTreeSet<usize>) -> Option<bool> {
         let culprit = self.culprit;
-        self.check_subset(kept, |op| SearchOp { answered: op.answered.filter(|_| op.operation != culprit), ..op })
+        self.check_subset(kept, |op| if op.operation == culprit { SearchOp { answered: None, ..op } } else { op })
     }
 
     /// Returns whether some of these operations explain the culprit's response if their times and responses are
@@ -152,7 +152,7 @@ impl FailingHistory<'_> {
         let culprit = self.culprit;
         self.check_subset(kept, |op| SearchOp {
             invoked: 0,
-            answered: op.answered.filter(|_| op.operation == culprit),
+            answered: if op.operation == culprit { op.answered } else { None },
             ..op
         })
     }

@@ -127,7 +127,7 @@ impl<'a, S: Sequential> Search<'a, S> {
     pub(super) fn new(spec: &'a S, history: &'a History<S::Operation, S::Response>, mut ops: Vec<SearchOp>) -> Self {
         let only_reads = |op: &SearchOp| {
             let entry = &history.operations[op.operation];
-            spec.only_reads(&entry.input, entry.response().filter(|_| op.answered.is_some()))
+            spec.only_reads(&entry.input, if op.answered.is_some() { entry.response() } else { None })
         };
         // A read that is not required cannot affect the verdict.
         ops.retain(|op| op.is_required() || !only_reads(op));

@@ -151,7 +151,7 @@ impl<'a> Reads<'a> {
         let earlier = || all.iter().take_while(|read| read.index < proof);
         let is_own = |read: &&Read<'_>| read.operation.process() == operation.process();
         let own = finals.windows(2).any(differ).then(|| earlier().filter(is_own).collect());
-        [Some(earlier().collect()), own].into_iter().flatten().filter(|_| self.poller.poll().is_ok())
+        [Some(earlier().collect()), own].into_iter().flatten().take_while(|_| self.poller.poll().is_ok())
     }
 }
 

@@ -89,7 +89,7 @@ fn cells(reader: &mut Reader, line: &str) -> Result<Vec<String>, String> {
         let raw = &rest[..read.saturating_sub(1)];
         let text = String::from_utf8_lossy(&cell[..written]);
         let after_quote = raw.len() - raw.trim_ascii_end().len();
-        let quoted = text.get(..text.len().saturating_sub(after_quote)).filter(|_| raw.starts_with(b"\""));
+        let quoted = if raw.starts_with(b"\"") { text.get(..text.len().saturating_sub(after_quote)) } else { None };
         if quoted.is_none() && text.contains('\0') {
             return Err(NUL.to_owned());
         }

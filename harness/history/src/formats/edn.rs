@@ -13,7 +13,8 @@ use std::str::Chars;
 /// Returns the value of a text that is EDN.
 pub(super) fn value(text: &str, scratch: &mut Scratch) -> Option<Value> {
     let mut cursor = Cursor::new(text, scratch);
-    cursor.value(0).ok().filter(|_| cursor.peek().is_none())
+    let value = cursor.value(0).ok()?;
+    if cursor.peek().is_none() { Some(value) } else { None }
 }
 
 /// A position in a text.

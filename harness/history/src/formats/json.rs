@@ -32,7 +32,9 @@ pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize)
 pub(super) fn value(text: &str, scratch: &mut Scratch) -> Option<Value> {
     scratch.reset();
     let mut deserializer = serde_json::Deserializer::from_str(text);
-    ValueVisitor(scratch).deserialize(&mut deserializer).ok().filter(|_| deserializer.end().is_ok())
+    let value = ValueVisitor(scratch).deserialize(&mut deserializer).ok()?;
+    deserializer.end().ok()?;
+    Some(value)
 }
 
 struct RecordVisitor<'a>(&'a mut Scratch);

@@ -140,7 +140,10 @@ fn offset(zone: &str) -> Option<i32> {
         return Some(0);
     }
     let mut parsed = Parsed::new();
-    let zone = zone.split_once(' ').filter(|_| zone.starts_with(['+', '-'])).map_or(zone, |(offset, _)| offset);
+    let zone = match zone.split_once(' ') {
+        Some((offset, _)) if zone.starts_with(['+', '-']) => offset,
+        _ => zone,
+    };
     parse(&mut parsed, zone, StrftimeItems::new("%#z")).ok()?;
     parsed.offset()
 }

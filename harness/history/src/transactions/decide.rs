@@ -105,7 +105,10 @@ impl Task<'_> {
     fn explain(self, explainer: &Explainer, refutation: Refutation, level: Consistency) -> Finding {
         let accepted = refutation.kinds.iter().copied().find(|&kind| self.options.accepts(kind));
         let found = explainer.refutation(refutation, level);
-        let Some(kind) = accepted.filter(|_| !self.options.accepts(found.kind)) else { return found };
+        if self.options.accepts(found.kind) {
+            return found;
+        }
+        let Some(kind) = accepted else { return found };
         let text = format!("Every order of the writes closes a cycle, but in some it may be a {}.", kind.name());
         let anomaly = crate::Anomaly::new(Anomaly::NoVersionOrder.name()).sentence(text, &found.explained.operations);
         Finding { kind, explained: anomaly }

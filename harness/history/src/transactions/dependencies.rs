@@ -43,8 +43,10 @@ impl Dependencies {
             completions: table.transactions.iter().map(Transaction::committed_by).collect(),
             unordered: unordered(table, versions, workload),
         };
-        for read in versions.reads.iter().filter(|_| level.isolation() >= Isolation::Committed) {
-            graph.add(Kind::WriteRead, End::writer_of(read.version, versions), End::without_version(read.reader));
+        if level.isolation() >= Isolation::Committed {
+            for read in &versions.reads {
+                graph.add(Kind::WriteRead, End::writer_of(read.version, versions), End::without_version(read.reader));
+            }
         }
         if workload == Workload::ListAppend {
             graph.add_write_dependencies(versions);

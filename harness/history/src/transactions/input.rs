@@ -30,7 +30,10 @@ impl Numbering {
     }
 
     pub(crate) fn number(self, history: &RecordedHistory, index: usize) -> usize {
-        history.operations()[index].invocation().line().filter(|_| self == Self::Lines).unwrap_or(index + 1)
+        match history.operations()[index].invocation().line() {
+            Some(line) if self == Self::Lines => line,
+            _ => index + 1,
+        }
     }
 
     /// Returns a sentence that says how transactions are named, with one of them as the example.

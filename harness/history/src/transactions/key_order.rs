@@ -68,7 +68,7 @@ impl KeyOrder {
             if !is_completion {
                 let unnamed = Use { transaction: NONE, ..used };
                 let newer_list = || latest.iter().find(is_longer).map(|&newer| [unnamed, newer]);
-                if let Some([older, newer]) = replacement.or_else(newer_list).filter(|_| is_read) {
+                if is_read && let Some([older, newer]) = replacement.or_else(newer_list) {
                     found.stale.get_or_insert(StaleRead { older, newer, read: used });
                 } else {
                     found.pairs.extend(latest.iter().copied().filter(precedes).map(|it| [it, used]));

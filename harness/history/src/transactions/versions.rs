@@ -422,7 +422,9 @@ impl<'a> Inference<'a> {
 
     fn replay_register_read(&mut self, read: Observation, key: Id, view: &mut View) {
         let value = self.table.values_read(read.step).first();
-        if let Some(&dirty) = value.filter(|_| self.evidence(read.step).is_empty()) {
+        if let Some(&dirty) = value
+            && self.evidence(read.step).is_empty()
+        {
             if view.writes > 0 && self.versions.get(view.last_write).value != dirty {
                 self.versions.report(Flaw::MissesOwnWrite { read, version: view.last_write });
             }

@@ -289,8 +289,10 @@ impl Search<'_> {
             let costs = found.iter().map(|cover| self.cost(cover)).collect::<Vec<_>>();
             for (cover, cost) in found.iter().zip(costs).rev() {
                 let mut used = Rc::clone(&state.used);
-                for (stock, count) in cover.iter().filter(|_| !self.effort.is_relaxed) {
-                    Rc::make_mut(&mut used)[stock.class] += count;
+                if !self.effort.is_relaxed {
+                    for (stock, count) in cover {
+                        Rc::make_mut(&mut used)[stock.class] += count;
+                    }
                 }
                 self.visit(State { value, spent, used, ..state.clone() }, penalty + cost);
             }

@@ -51,7 +51,7 @@ impl Consumer {
 
     /// Returns the index of the operation that has put it at the beginning of a partition.
     fn rewound_in(&self, partition: &Value) -> Option<usize> {
-        self.rewound.filter(|_| self.held.as_ref().is_none_or(|held| held.contains(partition)))
+        if self.held.as_ref().is_none_or(|held| held.contains(partition)) { self.rewound } else { None }
     }
 }
 
@@ -130,7 +130,7 @@ impl<'a, 'b> Follower<'a, 'b> {
 
     fn poll(&mut self, consumer: &mut Consumer, index: usize, batches: Vec<Batch>) -> Result<(), LimitReached> {
         for Batch { partition, records } in batches {
-            let mut last = consumer.polled.get(&partition).copied().filter(|_| !consumer.is_subscribed);
+            let mut last = if consumer.is_subscribed { None } else { consumer.polled.get(&partition).copied() };
             for (offset, _) in records {
                 self.checker.poller.poll()?;
                 let next = Last { offset, index };

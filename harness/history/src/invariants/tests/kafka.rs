@@ -241,7 +241,7 @@ impl System for Broker {
     }
 
     fn execute(&mut self, client: usize, function: &str, argument: &Value, rng: &mut Rng) -> Value {
-        let bug = self.bug.filter(|_| rng.u8(..5) == 0);
+        let bug = if self.bug.is_some() && rng.u8(..5) == 0 { self.bug } else { None };
         let consumed = self.consumed.entry(client).or_default();
         if function == "assign" {
             for (key, consumed) in consumed.iter_mut().enumerate() {

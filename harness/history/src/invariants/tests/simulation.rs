@@ -56,7 +56,7 @@ impl Load {
                         _ => (Outcome::Ok, true),
                     };
                     let result = takes_effect.then(|| system.execute(client, request.function(), request.input(), rng));
-                    Client::Executed(index, outcome, result.filter(|_| outcome == Outcome::Ok).into())
+                    Client::Executed(index, outcome, if outcome == Outcome::Ok { result.into() } else { Value::NIL })
                 }
                 Client::Executed(index, outcome, result) => {
                     builder.complete(index, outcome, result, Place::UNKNOWN);

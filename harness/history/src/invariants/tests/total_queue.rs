@@ -85,7 +85,7 @@ impl System for Queue {
     }
 
     fn execute(&mut self, _: usize, function: &str, argument: &Value, rng: &mut Rng) -> Value {
-        let bug = self.bug.filter(|_| rng.u8(..5) == 0);
+        let bug = if self.bug.is_some() && rng.u8(..5) == 0 { self.bug } else { None };
         match function {
             "enqueue" if bug == Some(Bug::Drops) => {}
             "enqueue" => self.values.extend(vec![argument.clone(); rng.usize(1..=2)]),

@@ -42,8 +42,10 @@ impl<'a> Judge<'a> {
         }
         (0..open.len()).any(|index| {
             let next = open[index];
-            let is_early = open.iter().any(|other| self.must_precede(other, next));
-            let Some(seen) = self.may_commit(next).filter(|_| !is_early) else { return false };
+            if open.iter().any(|other| self.must_precede(other, next)) {
+                return false;
+            }
+            let Some(seen) = self.may_commit(next) else { return false };
             self.states.push(self.after(&next.steps, self.latest()));
             self.commits.push((next, seen));
             let completes = self.completes(&[&open[..index], &open[index + 1..]].concat());
