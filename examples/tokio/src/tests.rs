@@ -12,7 +12,7 @@ pub fn simulation(bug: Option<Bug>) -> Simulation {
         // These replicas have no leader. If yours have one, or a lease, add observers and remove `seeds` below:
         // cluster.observers(async |server| Ok(Client::of(server)), invoke);
     });
-    simulation.timeout(TIMEOUT).all_faults().seeds(40)
+    simulation.timeout(TIMEOUT).seeds(40)
 }
 
 async fn invoke(client: &mut Client, request: &Request) -> Result<Reply, Error> {

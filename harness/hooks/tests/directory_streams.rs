@@ -8,6 +8,7 @@ use nix::dir::{Dir, Type};
 use nix::errno::Errno;
 use nix::fcntl::OFlag;
 use nix::sys::stat::Mode;
+use proofmark_sim::internal::GAP_OF_PLATFORM;
 use proofmark_sim::{Plan, Reply, Simulation, Verdict, workload};
 use std::ffi::{CStr, CString};
 use std::fs::{self, File};
@@ -43,7 +44,7 @@ fn on_linux_and_simulated(test: fn(&Path)) {
         let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
         cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
     });
-    let simulation = simulation.timeout(Duration::from_millis(20));
+    let simulation = simulation.accept(GAP_OF_PLATFORM).timeout(Duration::from_millis(20));
     // The seed decides the order of the entries.
     for seed in 0..4 {
         let report = simulation.replay(&Plan::new(seed, 20, Vec::new())).unwrap();

@@ -6,6 +6,7 @@ use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, OFlag, fallocate, openat};
 use nix::sys::stat::Mode;
 use nix::unistd::{sync, syncfs};
+use proofmark_sim::internal::GAP_OF_PLATFORM;
 use proofmark_sim::{Fault, FaultKind, Plan, Reply, Simulation, Verdict, workload};
 use std::cell::RefCell;
 use std::fs::{self, File};
@@ -31,7 +32,11 @@ fn around(kind: FaultKind, before: fn() -> io::Result<()>, after: impl Fn() + Co
     });
     let mut fault = Fault::new(kind, 10, 30);
     fault.hosts = vec!["a".to_owned()];
-    let report = simulation.timeout(Duration::from_millis(20)).replay(&Plan::new(0, 40, vec![fault])).unwrap();
+    let report = simulation
+        .accept(GAP_OF_PLATFORM)
+        .timeout(Duration::from_millis(20))
+        .replay(&Plan::new(0, 40, vec![fault]))
+        .unwrap();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
@@ -87,7 +92,11 @@ fn a_kill_does_not_separate_a_synchronous_write_from_its_sync() {
     for fault in &mut faults {
         fault.hosts = vec!["a".to_owned()];
     }
-    let report = simulation.timeout(Duration::from_millis(20)).replay(&Plan::new(0, 40, faults)).unwrap();
+    let report = simulation
+        .accept(GAP_OF_PLATFORM)
+        .timeout(Duration::from_millis(20))
+        .replay(&Plan::new(0, 40, faults))
+        .unwrap();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 

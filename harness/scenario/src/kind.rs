@@ -118,7 +118,7 @@ pub(crate) enum Amount {
 }
 
 impl FaultKind {
-    /// The kinds that the simulator for tokio programs injects by default.
+    /// The kinds from which a new [`Nemesis`](crate::Nemesis) chooses. The simulator for tokio programs has more.
     pub const DEFAULT: &[Self] = &[
         Self::Crash,
         Self::Kill,

@@ -198,6 +198,8 @@ pub const PREEMPTION: Odds = OneIn(2);
 pub const FINE_PREEMPTION: Odds = Percent(50);
 /// A seed isolates one leader after another.
 pub const CHASE: Odds = OneIn(4);
+/// A run gets faults that duplicate datagrams, if it sends any.
+pub const DUPLICATIONS: Odds = OneIn(2);
 /// A plan ends with quick restarts of all servers.
 pub const LAST_RESTARTS: Odds = OneIn(3);
 /// A plan has failing disks around its restarts.

@@ -4,6 +4,7 @@ use crate::kind::{Target, kind_name};
 use crate::{Fault, FaultKind, Traffic};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::num::NonZero;
 
 /// The faults of one run, and the seed of all its other random decisions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,9 @@ pub struct Plan {
     /// Whether the simulator skips the milliseconds in which a host has nothing to do. That can change the order of
     /// tasks that wake at the same time.
     pub skips_idle_time: bool,
+    /// The number of unread bytes at which a write to a simulated connection waits. A size that the test sets takes
+    /// precedence. With neither, a write never waits.
+    pub socket_buffer: Option<NonZero<usize>>,
 }
 
 /// A plan as it is stored.
@@ -54,6 +58,8 @@ struct File {
     reordering: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     skips_idle_time: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    socket_buffer: Option<NonZero<usize>>,
     faults: Vec<Fault>,
 }
 
@@ -74,6 +80,7 @@ impl Plan {
             distinct_instants: false,
             reordering: false,
             skips_idle_time: false,
+            socket_buffer: None,
         }
     }
 
@@ -89,6 +96,7 @@ impl Plan {
             distinct_instants,
             reordering,
             skips_idle_time,
+            socket_buffer,
         } = self;
         let mut head = format!("\"version\":{},\"seed\":{seed},\"duration_ms\":{duration_ms}", self.version());
         for (name, is_set) in [
@@ -101,6 +109,9 @@ impl Plan {
             if *is_set {
                 head = format!("{head},\"{name}\":true");
             }
+        }
+        if let Some(bytes) = socket_buffer {
+            head = format!("{head},\"socket_buffer\":{bytes}");
         }
         if !traffic.is_default() {
             head = format!("{head},\n \"traffic\":{}", serde_json::to_string(traffic).unwrap_or_default());
@@ -225,6 +236,7 @@ impl Plan {
             if self.fine_preemption || self.distinct_instants { 6 } else { 1 },
             if self.skips_idle_time || self.traffic.backoff_until_ms > 0 { 6 } else { 1 },
             if self.is_paced() { 7 } else { 1 },
+            if self.socket_buffer.is_some() { 8 } else { 1 },
         ];
         self.faults.iter().map(of_fault).chain(of_fields).fold(1, u64::max)
     }
@@ -289,6 +301,7 @@ impl From<File> for Plan {
             distinct_instants: file.distinct_instants,
             reordering: file.reordering,
             skips_idle_time: file.skips_idle_time,
+            socket_buffer: file.socket_buffer,
         }
     }
 }
@@ -305,6 +318,7 @@ impl From<Plan> for File {
             distinct_instants: plan.distinct_instants,
             reordering: plan.reordering,
             skips_idle_time: plan.skips_idle_time,
+            socket_buffer: plan.socket_buffer,
             faults: plan.faults,
         }
     }
@@ -325,6 +339,9 @@ impl fmt::Display for Plan {
         if self.reordering {
             writeln!(f, "unsynced writes reach the disk in any order")?;
         }
+        if let Some(bytes) = self.socket_buffer {
+            writeln!(f, "a write to a connection waits while {bytes} bytes are unread")?;
+        }
         write!(f, "no faults from {} ms on", self.duration_ms)
     }
 }
@@ -337,7 +354,7 @@ impl fmt::Display for PlanError {
 
 impl std::error::Error for PlanError {}
 
-const VERSION: u64 = 7;
+const VERSION: u64 = 8;
 pub(crate) const LONGEST_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[cfg(test)]
@@ -516,9 +533,18 @@ mod tests {
     }
 
     #[test]
+    fn a_socket_buffer_needs_version_8_and_a_byte() {
+        let text = SAVED.replace(r#""faults""#, r#""socket_buffer":64,"faults""#);
+        assert!(read(&text).unwrap_err().contains("uses kinds or fields of version 8"));
+        let text = text.replace(r#""version":1"#, r#""version":8"#);
+        assert_eq!(read(&text).unwrap().to_json(), text);
+        assert!(read(&text.replace(":64", ":0")).unwrap_err().contains("nonzero"));
+    }
+
+    #[test]
     fn an_error_names_its_cause() {
         for (old, new, cause) in [
-            ("\"version\":1", "\"version\":8,\"more\":0", "has version 8"),
+            ("\"version\":1", "\"version\":9,\"more\":0", "has version 9"),
             ("\"crash\"", "\"upgrade\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"crash\",\"step\":\"*\"", "uses kinds or fields of version 2"),
             ("\"crash\"", "\"Crash\"", "unknown variant `Crash`"),

@@ -8,7 +8,8 @@ impl Plan {
     /// Shrinks a plan that is known to fail. `fails` runs a candidate, and returns whether it fails in the same way.
     ///
     /// This deletes faults, shortens the run, gives each fault fewer hosts and less time, simplifies the traffic,
-    /// and turns preemption off. It ends when none of these helps, or after 1,000 candidates.
+    /// and turns off preemption and the bound on socket buffers. It ends when none of these helps, or after 1,000
+    /// candidates.
     pub fn shrink(&mut self, mut fails: impl FnMut(&Self) -> bool) {
         let mut shrinker = Shrinker { plan: self, fails: &mut fails, attempts: 0 };
         loop {
@@ -16,6 +17,7 @@ impl Plan {
             // This comes first since it makes the other attempts faster.
             shrinker.reduce(earlier_ends);
             shrinker.reduce(|plan| vec![Plan { preemption: false, fine_preemption: false, ..plan.clone() }]);
+            shrinker.reduce(|plan| vec![Plan { socket_buffer: None, ..plan.clone() }]);
             shrinker.delete_faults();
             if shrinker.plan.faults.len() > FEW_FAULTS {
                 // Making each fault milder would use up the attempts.

@@ -6,6 +6,7 @@ pub(crate) mod failure;
 pub(crate) mod fence;
 pub(crate) mod fs;
 pub(crate) mod guard;
+pub(crate) mod memory;
 pub(crate) mod network;
 pub(crate) mod preemption;
 pub(crate) mod process;

@@ -78,5 +78,5 @@ pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};
 /// Parts for the tests of proofmark. They are not public API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::campaign::gaps::KINDS;
+    pub use crate::campaign::gaps::{GAP_OF_PLATFORM, KINDS};
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// Returns servers of which one makes a promise at 300 ms if it is up, and syncs it a millisecond later.
 fn late_sync(names_step: bool, on_loss: fn()) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let has_promised = Rc::new(Cell::new(false));
         cluster.server("a", forever);
         cluster.server("b", async move || {
@@ -70,7 +70,7 @@ fn the_plan_of_a_hang_has_its_aimed_faults() {
 fn a_plan_repeats_the_run_in_which_its_faults_were_aimed() {
     // Each run fails at its end, so it is repeated from its plan and compared.
     for seed in 0..30 {
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             for name in ["a", "b"] {
                 cluster.server(name, async || -> io::Result<()> {
                     loop {
@@ -102,7 +102,7 @@ fn the_report_counts_the_aimed_faults_of_each_step() {
 fn an_episode_begins_at_the_server_that_answers_the_clients() {
     // The test of each seed fails at its end, so its run is repeated from its plan and compared.
     let begins_at = |seed, leader: &'static str| {
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             for name in ["a", "b", "c"] {
                 cluster.server(name, async || -> io::Result<()> {
                     let socket = UdpSocket::bind("0.0.0.0:1").await?;
@@ -132,7 +132,7 @@ fn an_episode_begins_at_the_server_that_answers_the_clients() {
 fn some_seeds_isolate_one_leader_after_another() {
     // Each server leads for 100 ms in turn. A chase is seen in the run of its own seed only, so that one fails.
     let chased = |seed| {
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             for name in NAMES {
                 cluster.server(name, async || -> io::Result<()> {
                     let socket = UdpSocket::bind("0.0.0.0:1").await?;

@@ -5,6 +5,7 @@ mod clients;
 mod counter;
 #[cfg(all(feature = "crash-points", target_os = "linux", target_env = "gnu"))]
 mod crash_points;
+mod defaults;
 mod determinism;
 mod disks;
 mod environment;
@@ -18,6 +19,8 @@ mod imports;
 mod no_clients;
 mod pins;
 mod search;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod sizes;
 mod sockets;
 mod statics;
 mod stops;
@@ -29,7 +32,8 @@ mod transports;
 mod verdicts;
 
 use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};
-use proofmark_sim::{Cluster, Plan, Reply, Request, Rng, Value, Workload};
+use proofmark_sim::internal::GAP_OF_PLATFORM;
+use proofmark_sim::{Cluster, Plan, Reply, Request, Rng, Simulation, Value, Workload};
 use std::time::Duration;
 
 /// A workload of reads whose history has a fixed result.
@@ -43,6 +47,11 @@ impl Workload for Reads {
     fn check(&self, _: &RecordedHistory, _: &Limits) -> Result<CheckResult, HistoryError> {
         Ok(self.0.clone())
     }
+}
+
+/// Returns a simulation with the default settings, which can also pass on a platform such as ARM64.
+fn simulate(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
+    Simulation::new(setup).accept(GAP_OF_PLATFORM)
 }
 
 /// Adds a client that succeeds without the servers.

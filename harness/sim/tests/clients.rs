@@ -30,7 +30,7 @@ fn execute(registers: &Registers, request: &Request) -> Reply {
 fn requests_of(seed: u64, traffic: &str) -> Vec<Sent> {
     let requests = Arc::new(Mutex::new(Vec::new()));
     let shared = Arc::clone(&requests);
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let (requests, registers) = (Arc::clone(&shared), Registers::default());
         // The plan runs twice.
         requests.lock().unwrap().clear();
@@ -71,7 +71,7 @@ fn a_plan_decides_the_keys_the_readers_and_the_bursts() {
 
 /// Returns a leader `a` and a follower `b`. The follower refuses requests, unless it is flawed and has lost its leader.
 fn pair(is_flawed: bool, has_observers: bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let is_alone = Rc::new(Cell::new(false));
         let notices = Rc::clone(&is_alone);
         cluster.server("a", async || {

@@ -82,7 +82,7 @@ async fn answer(stream: TcpStream, requests: &Requests, bug: Option<Bug>) -> io:
 }
 
 fn simulation(bug: Option<Bug>) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("counter", async move || {
             if env::var_os(PLANT).is_some() {
                 println!("a run of seed {}", proofmark_sim::plan().seed);
@@ -112,13 +112,13 @@ fn the_correct_counter_survives_every_kind_of_fault() {
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
     let idle: Vec<_> = FaultKind::DEFAULT.iter().filter(|&&kind| report.fired(kind) == 0).collect();
     assert_eq!(idle, [&FaultKind::Loss]);
-    assert!(report.to_string().contains("never fired: datagram loss"));
+    assert!(report.to_string().contains("never fired: datagram loss, datagram duplication\n"));
     assert_eq!(report.to_string().contains("`tokio_unstable` is not set"), !cfg!(tokio_unstable));
 }
 
 #[test]
 fn each_bug_shrinks_to_the_faults_that_it_needs() {
-    use FaultKind::{Crash, FailingDisk, FullDisk, Kill, Reset, ShortWrite};
+    use FaultKind::{Crash, FailingDisk, FullDisk, GracefulStop, Kill, Reset, ShortWrite};
     for (bug, excluded, rule, needed) in [
         (Bug::NoDirectorySync, &[Kill, FullDisk, FailingDisk][..], "counter-out-of-range", &[Crash][..]),
         (Bug::IgnoresFullDisk, &[Crash, FailingDisk], "counter-out-of-range", &[Kill, FullDisk]),
@@ -127,7 +127,8 @@ fn each_bug_shrinks_to_the_faults_that_it_needs() {
         (Bug::ExpectsNoReset, &[], "panic", &[Reset]),
         (Bug::RetriesAdd, &[Crash, Kill, FullDisk, FailingDisk], "counter-out-of-range", &[Reset]),
     ] {
-        let simulation = simulation(Some(bug)).without(excluded.iter().copied()).seeds(500);
+        // The server does not listen for signals, so a graceful stop could stand in for a kill.
+        let simulation = simulation(Some(bug)).without([GracefulStop]).without(excluded.iter().copied()).seeds(500);
         let report = simulation.run();
         assert_eq!(report.rule(), Some(rule), "{bug:?}: {report}");
         let mut kinds: Vec<_> = report.plan().unwrap().faults.iter().map(|fault| fault.kind).collect();

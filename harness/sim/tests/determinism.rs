@@ -2,13 +2,13 @@
 
 use crate::{TIMEOUT, add_idle_client, forever, sleep};
 use proofmark_sim::net::{TcpListener, TcpStream, UdpSocket};
-use proofmark_sim::{FaultKind, Report, Simulation, Verdict, note, random};
+use proofmark_sim::{FaultKind, Report, Verdict, note, random};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 fn run(main: impl AsyncFn() + Copy + Send + Sync + 'static) -> Report {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", async move || {
             main().await;
             forever().await
@@ -66,7 +66,7 @@ fn the_order_in_which_tasks_are_dropped_is_hidden() {
             sleep(5).await;
         }
     }
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", accept);
         cluster.server("b", async || {
             (0..12).for_each(|number| _ = tokio::spawn(connect(number)));

@@ -99,7 +99,7 @@ fn a_full_disk_has_a_budget_to_which_freed_space_returns() {
 
 #[test]
 fn a_file_beyond_the_limit_is_incomplete() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || File::create("file")?.set_len(2 << 30));
         add_idle_client(cluster);
     });
@@ -109,7 +109,7 @@ fn a_file_beyond_the_limit_is_incomplete() {
 
 #[test]
 fn a_server_may_exit_after_a_short_write() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || {
             sleep(20).await;
             if File::create("file")?.write(b"12345678")? < 8 {
@@ -162,7 +162,7 @@ fn pointer_store(syncs_between: bool) -> Simulation {
     use std::os::unix::fs::FileExt;
     const PAGE: u64 = 4_096;
 
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", async move || {
             let file = File::options().create(true).read(true).write(true).open("db")?;
             let byte_of = |page: u8| {
@@ -207,7 +207,7 @@ fn default_plans_find_a_pointer_that_survives_without_its_page() {
 
 #[test]
 fn crashes_meet_a_rare_sync_and_then_the_recovery() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         // The number of syncs in a row that have not returned.
         let interrupted = std::cell::Cell::new(0);
         cluster.server("a", async move || -> io::Result<()> {

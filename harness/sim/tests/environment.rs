@@ -1,13 +1,13 @@
 //! The environment on which a program can rely: the features of tokio, real files and the addresses of hosts.
 
 use crate::{TIMEOUT, add_idle_client, forever, plan};
-use proofmark_sim::{Report, Simulation, Verdict, fs, net};
+use proofmark_sim::{Report, Verdict, fs, net};
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::Command;
 
 fn run(start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Report {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", async move || {
             start().await?;
             forever().await

@@ -46,7 +46,7 @@ pub(crate) fn observe_with(
 ) -> (Log, Report) {
     let shared = Log::default();
     let log = shared.clone();
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         shared.0.lock().unwrap().clear();
         for name in ["a", "b"] {
             let log = shared.clone();

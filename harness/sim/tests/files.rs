@@ -141,7 +141,7 @@ fn blocking_calls_share_the_files_and_lose_unsynced_writes() {
 
 /// Returns a server that appends a byte each millisecond, and promises it before or after its blocking sync.
 fn blocking_log(promises_early: bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let promised = Rc::new(Cell::new(0));
         cluster.server("a", async move || -> io::Result<()> {
             let mut file = blocking::File::options().create(true).append(true).open("log")?;
@@ -325,7 +325,7 @@ fn a_discarding_sync_loses_its_writes_and_each_open_file_reports_that_once() {
 
 #[test]
 fn a_recovery_often_meets_a_failing_disk() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         let errors = Rc::new(Cell::new(0));
         cluster.server("a", async move || {
             if !blocking::exists("log")? {

@@ -1,7 +1,7 @@
 //! A promise that the runs have not checked fails the test, unless further runs check it or the test accepts its gap.
 
 use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
-use proofmark_sim::fs::File;
+use proofmark_sim::fs::{File, blocking};
 use proofmark_sim::history::CheckResult;
 use proofmark_sim::{FaultKind, Reply, Report, Simulation, Verdict, signal};
 use std::io::{self, ErrorKind};
@@ -9,7 +9,7 @@ use tokio::io::AsyncWriteExt;
 
 /// Returns a simulation of one server, whose client succeeds without it.
 fn serving(main: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", main);
         add_idle_client(cluster);
     });
@@ -87,9 +87,28 @@ fn a_default_kind_without_an_occasion_is_only_counted() {
 fn further_runs_inject_the_faults_that_the_seeds_have_missed() {
     use FaultKind::{Crash, DiscardingSync, FailingDisk, FullDisk, Kill, SlowDisk};
     for seed in 0..10 {
-        let report = passes(&serving(async || append(false).await).all_faults().seed(seed).seeds(1));
+        let report = passes(&serving(async || append(false).await).seed(seed).seeds(1));
         for kind in [Crash, Kill, SlowDisk, FailingDisk, FullDisk, DiscardingSync] {
             assert!(report.fired(kind) > 0, "{report}");
+        }
+    }
+}
+
+#[test]
+fn further_runs_reach_a_program_that_syncs_only_when_it_starts_or_stops() {
+    let save = || {
+        blocking::write("state", "text")?;
+        blocking::File::open("state")?.sync_all()
+    };
+    let at_start = serving(async move || {
+        save()?;
+        forever().await
+    });
+    let at_stop = serving(async move || signal::ctrl_c().await.and_then(|()| save()));
+    for simulation in [at_start, at_stop] {
+        for seed in 0..3 {
+            let report = passes(&simulation.clone().seed(seed));
+            assert!(report.fired(FaultKind::DiscardingSync) > 0, "{report}");
         }
     }
 }
@@ -118,7 +137,7 @@ fn a_further_run_finds_a_bug_and_its_plan_repeats_it() {
 #[test]
 fn further_seeds_make_up_for_vacuous_ones_unless_nearly_all_are_vacuous() {
     let observing = |interval: u64| {
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             let is_blind = !cluster.seed().is_multiple_of(interval);
             let result = if is_blind { CheckResult::vacuous("It is blind.") } else { CheckResult::valid() };
             cluster.server("a", forever);

@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt;
 type Logs = RefCell<BTreeMap<&'static str, Vec<u8>>>;
 
 fn simulation(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
-    Simulation::new(setup).timeout(TIMEOUT).seeds(3)
+    crate::simulate(setup).timeout(TIMEOUT).seeds(3)
 }
 
 /// Appends numbers to a file, and announces each as decided.
@@ -77,7 +77,7 @@ fn the_guide_quotes_the_monitor() {
 
 #[test]
 fn servers_and_an_invariant_suffice() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", forever);
         cluster.invariant("agreement", || Ok(()));
     });

@@ -9,7 +9,7 @@ use std::cell::Cell;
 /// Returns a test whose pin crashes a server at 5 ms. The server relies on an unsynced file, which it writes after
 /// `startup_ms` in the runs of some seeds.
 fn pinned(startup_ms: u64, writes: fn(u64) -> bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let has_written = Cell::new(false);
         cluster.server("a", async move || {
             assert_eq!(fs::try_exists("/file").await?, has_written.get(), "the file is lost");

@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 
 /// Returns a cluster that fails if `b` is back within 2 ms of the only message that `a` sends.
 fn narrow_window(has_observers: bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let sent_at = Rc::new(Cell::new(None));
         let seen = Rc::clone(&sent_at);
         cluster.server("a", async move || {
@@ -55,7 +55,7 @@ fn another_first_seed_gives_other_runs() {
     let seeds_from = |first| {
         let seeds = Arc::new(Mutex::new(BTreeSet::new()));
         let noted = Arc::clone(&seeds);
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             let noted = Arc::clone(&noted);
             cluster.server("a", async move || {
                 noted.lock().unwrap().insert(proofmark_sim::plan().seed);
@@ -63,7 +63,7 @@ fn another_first_seed_gives_other_runs() {
             });
             add_idle_client(cluster);
         });
-        _ = simulation.timeout(TIMEOUT).seeds(3).seed(first).run();
+        _ = simulation.timeout(TIMEOUT).faults([FaultKind::Kill]).seeds(3).seed(first).run();
         seeds.lock().unwrap().clone()
     };
     assert_eq!(seeds_from(0), [0, 1, 2].into());
@@ -122,7 +122,7 @@ fn the_variations_do_not_depend_on_the_order_in_which_runs_end() {
     let plans_with_slow_seeds = |parity| {
         let plans = Arc::new(Mutex::new(BTreeSet::new()));
         let shared = Arc::clone(&plans);
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             if cluster.seed() % 2 == parity {
                 proofmark_hooks::outside(|| std::thread::sleep(Duration::from_millis(5)));
             }
@@ -144,7 +144,7 @@ fn the_variations_do_not_depend_on_the_order_in_which_runs_end() {
 
 #[test]
 fn a_simulation_that_keeps_going_reports_each_failure_once() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         let rule = if cluster.seed() % 5 == 4 { "rare" } else { "common" };
         cluster.server("a", forever);
         add_idle_client(cluster);
@@ -164,7 +164,7 @@ fn a_simulation_that_keeps_going_reports_each_failure_once() {
 
 #[test]
 fn skipping_idle_time_delays_no_timer_and_no_wake_from_another_host() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         let notify = Arc::new(Notify::new());
         let notified = Arc::clone(&notify);
         let times = Rc::new(RefCell::new(Vec::new()));
@@ -258,6 +258,6 @@ fn refused_observers_back_off_until_the_time_in_the_plan() {
     let mut plan = plan(0, &[]);
     plan.traffic.bursts = vec![[0, 200]];
     plan.traffic.backoff_until_ms = 100;
-    let report = Simulation::new(setup).timeout(TIMEOUT).replay(&plan).unwrap();
+    let report = crate::simulate(setup).timeout(TIMEOUT).replay(&plan).unwrap();
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }

@@ -138,7 +138,7 @@ async fn flood(is_a: bool, log: &crate::faults::Log) -> io::Result<()> {
 }
 
 #[test]
-fn full_buffers_make_writers_wait_only_on_request() {
+fn a_plan_without_a_buffer_makes_writers_wait_only_if_the_test_sets_one() {
     let limited = |plan| observe_with(proofmark_sim::Simulation::all_faults, &plan, flood).0.texts();
     assert_eq!(observe(&plan(0, &[]), flood).0.texts(), ["written"; 2]);
     assert_eq!(limited(plan(0, &[])), [""; 0]);

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 fn servers(count: usize, start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         for index in 0..count {
             cluster.server(format!("s{index}"), async move || {
                 start().await?;
@@ -79,7 +79,7 @@ fn a_cell_that_another_test_has_set_is_named_unless_its_argument_panics() {
 #[test]
 fn data_of_an_earlier_run_is_no_anomaly() {
     static COUNT: AtomicI64 = AtomicI64::new(0);
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", forever);
         let connect = async |_| Ok(());
         cluster.clients(1, workload::counter(), connect, async |(), request| {

@@ -71,16 +71,12 @@ fn after_a_graceful_stop_destructors_reach_the_files() {
 }
 
 #[test]
-fn the_further_kinds_must_be_asked_for() {
-    let simulation = Simulation::new(|cluster| {
+fn a_graceful_stop_kills_a_process_that_does_not_listen() {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", forever);
         crate::add_idle_client(cluster);
     });
-    let simulation = simulation.timeout(TIMEOUT).seeds(30);
-    let [usual, all] = [simulation.run(), simulation.all_faults().run()];
-    for kind in [FaultKind::Pause, FaultKind::GracefulStop, FaultKind::WallClockJump] {
-        assert!(usual.fired(kind) == 0 && all.fired(kind) > 0, "{usual}\n{all}");
-    }
-    assert!(!usual.to_string().contains("discarding sync") && all.to_string().contains("discarding sync"), "{all}");
-    assert!(all.to_string().contains("note: each graceful stop was a kill"), "{all}");
+    let report = simulation.timeout(TIMEOUT).seeds(10).run();
+    assert!(report.fired(FaultKind::GracefulStop) > 0, "{report}");
+    assert!(report.to_string().contains("note: each graceful stop was a kill"), "{report}");
 }

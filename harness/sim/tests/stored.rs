@@ -3,6 +3,7 @@
 //! A plan names times, so a system must keep its sequence of socket and file operations.
 
 mod append_only;
+mod echo;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
 mod last_ticket;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]

@@ -46,7 +46,7 @@ async fn issue(recorder: &Recorder, syncs: bool) -> io::Result<()> {
 }
 
 fn simulation(main: impl AsyncFn(&Recorder) -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let recorder = cluster.trace("ids", Plain(Ids));
         cluster.server("a", async move || main(&recorder).await);
         add_idle_client(cluster);
@@ -123,7 +123,7 @@ impl Model for Store {
 #[test]
 fn a_missing_flush_is_a_gap_or_fails_the_run() {
     let store = |assumes: bool, flushes: bool| {
-        let simulation = Simulation::new(move |cluster| {
+        let simulation = crate::simulate(move |cluster| {
             let recorder = if assumes {
                 cluster.trace("store", Plain(Store))
             } else {

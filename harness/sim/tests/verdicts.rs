@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 fn simulation(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
-    Simulation::new(setup).timeout(TIMEOUT).seeds(5).faults([FaultKind::Kill])
+    crate::simulate(setup).timeout(TIMEOUT).seeds(5).faults([FaultKind::Kill])
 }
 
 #[track_caller]

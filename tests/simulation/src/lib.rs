@@ -16,9 +16,15 @@ mod store;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod wal;
 
-use proofmark_sim::{Simulation, Verdict};
+use proofmark_sim::internal::GAP_OF_PLATFORM;
+use proofmark_sim::{FaultKind, Simulation, Verdict};
 use std::cell::Cell;
 use std::fmt::Display;
+
+/// Restricts a simulation of the store's nodes to the faults that these tests examine.
+fn with_faults_of_nodes(simulation: Simulation) -> Simulation {
+    simulation.without(IRRELEVANT_FAULTS).without(UNEXAMINED_FAULTS).socket_buffer(usize::MAX).accept(GAP_OF_PLATFORM)
+}
 
 /// Checks that the first seed that fails violates this property, and does so in the same way when it is repeated.
 #[track_caller]
@@ -45,6 +51,11 @@ thread_local! {
     static EVIDENCE: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
+/// The kinds of fault that cannot affect a node. It sends no datagrams, and its disk tears writes at any crash.
+const IRRELEVANT_FAULTS: [FaultKind; 3] = [FaultKind::Loss, FaultKind::Duplication, FaultKind::TornWrite];
+/// The kinds of fault that the seeds of these tests leave out.
+const UNEXAMINED_FAULTS: [FaultKind; 4] =
+    [FaultKind::Pause, FaultKind::GracefulStop, FaultKind::WallClockJump, FaultKind::DiscardingSync];
 /// The number of seeds for code without a planted bug, unless `PROOFMARK_SEEDS` is set.
 const SEEDS: u64 = 5;
 /// The number of seeds after which a mutant has survived.

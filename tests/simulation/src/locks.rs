@@ -2,8 +2,8 @@
 
 use crate::holders::{EXCLUSION, Grant, HELD_AT_RETURN, Holders};
 use crate::host::{self, FAST_DISK};
-use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, IRRELEVANT_FAULTS};
-use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation};
+use crate::nodes::{self, ALONE, ANY_SIZE, Bugs};
+use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation, with_faults_of_nodes};
 use proofmark_impl::Planted;
 use proofmark_impl::kv::Protocol;
 use proofmark_impl::locks::client::{self, Client, Guard, LockOptions, Mode, Options, Status};
@@ -67,7 +67,7 @@ fn simulation(protocol: Protocol, mutant: Option<(Bug, &'static str)>) -> Simula
         });
     });
     // A leader whose clock jumps may end a lease early. The service assumes that clocks only drift.
-    simulation.timeout(TIMEOUT).duration(4 * TIMEOUT).without(IRRELEVANT_FAULTS).without([FaultKind::ClockJump])
+    with_faults_of_nodes(simulation).timeout(TIMEOUT).duration(4 * TIMEOUT).without([FaultKind::ClockJump])
 }
 
 /// The clients of a run.

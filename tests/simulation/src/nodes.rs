@@ -18,9 +18,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The kinds of fault that cannot affect a node. It sends no datagrams, and its disk tears writes at any crash.
-pub(crate) const IRRELEVANT_FAULTS: [FaultKind; 2] = [FaultKind::Loss, FaultKind::TornWrite];
-
 /// The bugs of the driver and of the store.
 pub(crate) type Bugs = (Planted<drive::Bug>, Planted<kv::Bug>);
 

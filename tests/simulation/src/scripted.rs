@@ -84,7 +84,7 @@ fn run_plan(plan: &Plan, setup: impl Fn(&mut Hosts) + Send + Sync + 'static) {
         });
     });
     let simulation = simulation.all_faults().operation_timeout(PATIENCE).recovery(PATIENCE).quiet_time(Duration::ZERO);
-    let report = simulation.replay(plan).unwrap();
+    let report = simulation.accept(proofmark_sim::internal::GAP_OF_PLATFORM).replay(plan).unwrap();
     // The scripts make the assertions, so it does not matter that the client's history shows nothing.
     assert!(matches!(report.verdict(), Verdict::Ok | Verdict::Vacuous), "{report}");
 }

@@ -2,9 +2,9 @@
 
 use crate::durability::DURABLE;
 use crate::host::{self, FAST_DISK, SLOW_DISK};
-use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, IRRELEVANT_FAULTS, Nodes};
+use crate::nodes::{self, ALONE, ANY_SIZE, Bugs, Nodes};
 use crate::relay::Relay;
-use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation};
+use crate::{EVIDENCE, SEEDS, assert_killed, pick, violation, with_faults_of_nodes};
 use proofmark_impl::Planted;
 use proofmark_impl::drive::Bug;
 use proofmark_impl::kv::{
@@ -104,7 +104,7 @@ fn simulation(protocol: Protocol, mutant: Option<(Bugs, &'static str)>, sizes: &
             cluster.clients(CLIENTS, workload::cas_register(), connect, invoke);
         }
     });
-    simulation.timeout(TIMEOUT).duration(6 * TIMEOUT).without(IRRELEVANT_FAULTS)
+    with_faults_of_nodes(simulation).timeout(TIMEOUT).duration(6 * TIMEOUT)
 }
 
 /// The way in which a client reaches the store.

@@ -7,27 +7,47 @@ use crate::outside;
 use parking_lot_core::{DEFAULT_PARK_TOKEN, DEFAULT_UNPARK_TOKEN, park, unpark_one};
 use std::cell::Cell;
 use std::ops::RangeInclusive;
-use std::sync::{Barrier, Once};
-use std::thread;
+use std::sync::{Once, RwLock, mpsc};
 use std::time::Duration;
+use std::{iter, thread};
 
 /// Grows the table in advance, once. A growth during a run would bring the handovers back, in all parallel runs. The
 /// caller must not belong to a run.
 pub fn reserve_lock_table() {
     static GROWN: Once = Once::new();
     GROWN.call_once(|| {
-        // The table counts the living threads that have tried to park, and it never shrinks.
-        let all_counted = Barrier::new(RESERVED_THREADS);
+        limit_arenas();
+
+        // The table counts the living threads that have tried to park, and it never shrinks. Unlike a barrier, the gate
+        // also opens if a thread cannot start.
+        let gate = &RwLock::new(());
         thread::scope(|scope| {
-            for _ in 0..RESERVED_THREADS {
-                scope.spawn(|| {
+            let _closed = gate.write();
+            let (uncounted, all_counted) = mpsc::channel::<()>();
+            for uncounted in iter::repeat_n(uncounted, RESERVED_THREADS) {
+                let started = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, move || {
                     // SAFETY: No lock has so low an address, and the callbacks do nothing. The thread does not sleep.
                     unsafe { park(1, || false, || {}, |_, _| {}, DEFAULT_PARK_TOKEN, None) };
-                    all_counted.wait();
+                    drop(uncounted);
+                    drop(gate.read());
                 });
+                started.expect("cannot start a thread");
             }
+            _ = all_counted.recv();
         });
     });
+}
+
+/// Keeps those threads from using up an address space that `ulimit -v` has limited. `malloc` would reserve 64 MiB for
+/// each, up to eight times for each processor.
+fn limit_arenas() {
+    let mut limit = libc::rlimit { rlim_cur: libc::RLIM_INFINITY, rlim_max: libc::RLIM_INFINITY };
+    // SAFETY: This only writes to a local variable.
+    unsafe { libc::getrlimit(libc::RLIMIT_AS, &raw mut limit) };
+    if let Ok(gibibytes) = i32::try_from(limit.rlim_cur >> 30) {
+        // SAFETY: The call has only numbers as arguments.
+        unsafe { libc::mallopt(libc::M_ARENA_MAX, gibibytes.max(1)) };
+    }
 }
 
 /// Moves all those times into the far future. That lasts until the table grows, which it does with the number of
@@ -74,4 +94,5 @@ thread_local! {
 const SAMPLE_KEYS: RangeInclusive<usize> = 3_072..=4_095;
 /// The table then has 256 places, and grows again at 86 threads.
 const RESERVED_THREADS: usize = 64;
+const STACK_BYTES: usize = 256 << 10;
 const FAR_FUTURE: Duration = Duration::from_secs(1 << 48);

@@ -1,6 +1,7 @@
 //! Crash points of code that calls the C library.
 
 use crate::support::{self, Mapping};
+use proofmark_sim::internal::GAP_OF_PLATFORM;
 use proofmark_sim::{FaultKind, Verdict};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::driver::Result;
@@ -47,6 +48,7 @@ fn test(open: fn() -> Result<File>, set: fn(&File) -> Result) -> CrashTest<Flag,
         .reopen(open)
         .without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk])
         .without([FaultKind::WallClockJump, FaultKind::PauseClient])
+        .accept(GAP_OF_PLATFORM)
 }
 
 /// Sets the first byte, and syncs the page at an offset.
@@ -83,6 +85,9 @@ fn kill_finds_only_the_current_process() {
 #[test]
 fn a_system_without_the_trap_is_a_gap() {
     const IS_CHILD: &str = "PROOFMARK_TEST_WITHOUT_TRAP";
+    if GAP_OF_PLATFORM.is_some() {
+        return println!("not tested: this platform never has the trap, so the tests accept that gap");
+    }
     if env::var_os(IS_CHILD).is_none() {
         let mut child = Command::new(env::current_exe().unwrap());
         let output = child.args(["--exact", thread::current().name().unwrap()]).env(IS_CHILD, "1").output().unwrap();

@@ -1,5 +1,6 @@
 //! Runs blocking code on a simulated host, and maps files.
 
+use proofmark_sim::internal::GAP_OF_PLATFORM;
 use proofmark_sim::{Fault, FaultKind, Plan, Reply, Report, Simulation, Verdict, workload};
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
@@ -41,7 +42,12 @@ pub fn run(duration_ms: u64, fault: Option<FaultKind>, work: impl Fn(&Path) + Se
         fault
     });
     let plan = Plan::new(0, duration_ms, faults.collect());
-    let report = simulation.timeout(Duration::from_millis(20)).quiet_time(Duration::ZERO).replay(&plan).unwrap();
+    let report = simulation
+        .accept(GAP_OF_PLATFORM)
+        .timeout(Duration::from_millis(20))
+        .quiet_time(Duration::ZERO)
+        .replay(&plan)
+        .unwrap();
 
     assert!(report.verdict() != Verdict::Ok || unfinished.load(Ordering::Relaxed) == 0, "the run was too short");
     assert_eq!(fs::read_dir(&directory).unwrap().count(), 0, "a call has reached the real disk");

@@ -44,7 +44,7 @@ impl Signature {
     }
 
     /// Returns whether the other failure may be this one. Its further faults may only shift the timing.
-    fn explains(&self, other: &Self) -> bool {
+    pub fn explains(&self, other: &Self) -> bool {
         self.rule == other.rule && self.origin == other.origin && self.classes.is_subset(&other.classes)
     }
 }

@@ -86,6 +86,7 @@ impl<'a> Driver<'a> {
     fn step(&mut self) -> Result<(), Failure> {
         let Self { network, servers, processes, .. } = self;
         world::with(|world| {
+            world.shared.check_memory();
             world.update_faults();
             world.stack().reset_connections();
         });

@@ -112,6 +112,12 @@ fn has_occasion(kind: FaultKind, simulation: &Simulation, tally: &Tally) -> bool
     }
 }
 
+/// The gap that each simulation has on the platform of this build, whatever its kernel.
+pub const GAP_OF_PLATFORM: Option<&str> = match (proofmark_hooks::IS_AVAILABLE, cfg!(target_arch = "x86_64")) {
+    (false, _) => Some(NO_HOOKS.name),
+    (true, false) => Some(NO_SYSTEM_CALL_TRAP.name),
+    (true, true) => None,
+};
 pub(super) const NO_LISTENER: &str =
     "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`";
 /// The time after which a drifting clock has gained its first millisecond.

@@ -19,7 +19,7 @@ pub(crate) fn html(run: &Run, report: &str, history: &str) -> askama::Result<Str
     };
     let timeline = Timeline {
         lanes: run.hosts.clone(),
-        spans: spans(run),
+        spans: spans(run, &shown),
         violation: run.failure.as_ref().map(|_| (focus as Moment, "the violation")),
         ..Timeline::new("The events of the run", axis)
     };
@@ -66,8 +66,8 @@ fn arrow(run: &Run, index: usize) -> Option<Arrow> {
     Some(Arrow { from: run.events[send].host?, to: run.events[index].host?, during, delivery, tooltip: String::new() })
 }
 
-/// Returns a span for each fault on each of its hosts, and then one for each operation.
-fn spans(run: &Run) -> Vec<Span> {
+/// Returns a span for each fault on each of its hosts, and then one for each operation, if they reach these events.
+fn spans(run: &Run, shown: &Range<usize>) -> Vec<Span> {
     let mut fault_ends = BTreeMap::new();
     let mut completions = BTreeMap::new();
     for (moment, event) in (0..).zip(&run.events) {
@@ -78,7 +78,7 @@ fn spans(run: &Run) -> Vec<Span> {
         }
     }
     let mut spans = Vec::new();
-    for (start, Event { host, kind, .. }) in (0..).zip(&run.events) {
+    for (start, Event { host, kind, .. }) in (0..).zip(&run.events[..shown.end]) {
         let mut add = |lane, end, style, tooltip| {
             spans.push(Span { lane, during: start..end, style, label: String::new(), tooltip });
         };
@@ -89,9 +89,13 @@ fn spans(run: &Run) -> Vec<Span> {
                 add(lane, *fault_ends.get(index).unwrap_or(&unended), Style::Fault, fault.to_string());
             }
         } else if let (EventKind::Invoke { operation: index, .. }, Some(lane)) = (kind, *host) {
+            let end = *completions.get(index).unwrap_or(&Moment::MAX);
+            if end < shown.start as Moment {
+                continue;
+            }
             let operation = run.operation(*index);
             let tooltip = format!("operation {}, {}: {operation}", index + 1, operation.outcome().name());
-            add(lane, *completions.get(index).unwrap_or(&Moment::MAX), style_of(run, *index), tooltip);
+            add(lane, end, style_of(run, *index), tooltip);
         }
     }
     spans.sort_by_key(|span| span.style != Style::Fault);

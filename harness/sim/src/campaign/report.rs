@@ -243,7 +243,8 @@ impl ShownRun {
     fn text(&self) -> ReportText {
         let run = &self.run;
         if let Some(escape) = &run.escape {
-            let subject = format!("the run of seed {} leaves the simulation", run.plan.seed);
+            let problem = if run.is_out_of_memory() { "needs too much memory" } else { "leaves the simulation" };
+            let subject = format!("the run of seed {} {problem}", run.plan.seed);
             let mut text = ReportText::new("incomplete", None, &subject);
             text.add_lines(escape.lines());
             return text;
@@ -257,6 +258,9 @@ impl ShownRun {
             Some(failure) => self.text_of_failure(failure),
             None => ReportText::new("nondeterministic", None, &format!("two runs of seed {} differ", run.plan.seed)),
         };
+        if run.plan.socket_buffer.is_some() && self.shrunk_from.is_some() {
+            text.add_heading(FULL_BUFFER);
+        }
         if let Some(other) = &self.other {
             add_difference(&mut text, run, other);
         }
@@ -462,6 +466,8 @@ const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not de
                             RUSTFLAGS='--cfg tokio_unstable'.";
 const UNSYNCED_NAMES: &str = "A file's name is durable only after a directory sync. If the program may rely on ext4, \
                               call `Simulation::durability(Durability::Ext4)`.";
+const FULL_BUFFER: &str = "This failure needs a write that waits for its reader. If the program may rely on larger \
+                           buffers, call `Simulation::socket_buffer`.";
 const NO_OBSERVERS: &str = "the cluster has no observers. If its servers have a leader or a lease, call \
                             `Cluster::observers`, which shows what a replaced leader still answers.";
 const UNEXPLORED_RACES: &str = "a server has several threads, which never switch at a free lock or an atomic. Races \

@@ -4,19 +4,20 @@ use crate::campaign::clients::Clients;
 use crate::campaign::cluster::{Check, Cluster};
 use crate::campaign::driver::{Driver, check_all};
 use crate::campaign::self_test;
-use crate::campaign::simulation::Simulation;
+use crate::campaign::simulation::{SOCKET_BUFFER, Simulation};
 use crate::faults::aiming::Aiming;
 use crate::faults::plans;
 use crate::kernel::event::{Event, EventKind};
 use crate::kernel::failure::Failure;
 use crate::kernel::guard::{self, Disturbed};
-use crate::kernel::shared::Shared;
+use crate::kernel::memory::{self, Gauge};
+use crate::kernel::shared::{DeathCause, Shared};
 use crate::kernel::system;
 use crate::kernel::world::{self, Options, World};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
 use proofmark_hooks::{Fence, outside};
 use proofmark_scenario::run::{Ending, Errors, Evidence, Finding, Rule};
-use proofmark_scenario::{FaultKind, Nemesis, Plan};
+use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan};
 use std::collections::BTreeSet;
 use std::mem::take;
 use std::num::NonZero;
@@ -78,6 +79,9 @@ pub(crate) struct CheckedTrace {
     pub(crate) files: Vec<(&'static str, String)>,
 }
 
+/// The generator of the faults that a run aims, and those that wait for a datagram. A saved plan has neither.
+type Aims<'a> = Option<(&'a Nemesis, &'a [Fault])>;
+
 impl Run {
     /// Runs a valid plan.
     pub(crate) fn of(simulation: &Simulation, plan: &Plan) -> Self {
@@ -85,23 +89,35 @@ impl Run {
     }
 
     /// Runs the plan of a seed, and aims its faults at the leader, at syncs and at the steps of the program.
-    pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64) -> Self {
-        let mut plan = plans::draw(nemesis, seed, simulation.preempts);
+    /// `is_for_idle_kinds` says that the nemesis has only the kinds that have not fired, and those that they need.
+    pub(crate) fn of_seed(simulation: &Simulation, nemesis: &Nemesis, seed: u64, is_for_idle_kinds: bool) -> Self {
+        let mut nemesis = nemesis.clone();
+        let duplications = plans::take_duplications(&mut nemesis, seed);
+        let mut plan = plans::draw(&nemesis, seed, simulation.preempts);
+        if is_for_idle_kinds {
+            plans::aim_at_restarts(&mut plan, &nemesis);
+        }
+        plan.socket_buffer = NonZero::new(SOCKET_BUFFER).filter(|_| simulation.socket_buffer.is_none());
         plan.distinct_instants = simulation.distinct_instants;
-        let mut run = Self::undisturbed(simulation, &plan, Some(nemesis));
+        let mut run = Self::undisturbed(simulation, &plan, Some((&nemesis, &duplications)));
         run.lacks_faults = !run.has_clients && run.plan.faults.is_empty() && !nemesis.kinds.is_empty();
         run
     }
 
     /// Makes a run, which escapes if the self-test has failed or other threads keep disturbing it.
-    fn undisturbed(simulation: &Simulation, plan: &Plan, nemesis: Option<&Nemesis>) -> Self {
+    fn undisturbed(simulation: &Simulation, plan: &Plan, aims: Aims<'_>) -> Self {
         let findings = self_test::findings();
         if findings.refusal.is_some() {
             return Self { escape: findings.refusal.clone(), ..Self::empty(plan.clone(), Vec::new()) };
         }
 
-        let options = Options { needs_every_tick: findings.needs_every_tick, ..simulation.options() };
-        let attempt = || Self::attempt(simulation, options.clone(), plan.clone(), nemesis);
+        let options = Options {
+            needs_every_tick: findings.needs_every_tick,
+            socket_buffer: simulation.socket_buffer.or(plan.socket_buffer.map(NonZero::get)).unwrap_or(usize::MAX),
+            max_memory: Some(memory::Limits::get().resident),
+            ..simulation.options()
+        };
+        let attempt = || Self::attempt(simulation, options.clone(), plan.clone(), aims);
         let mut run = guard::undisturbed(attempt, |run| match run {
             Self { is_disturbed: true, .. } => Disturbed::Yes,
             Self { may_be_disturbed: true, .. } => Disturbed::Perhaps,
@@ -115,10 +131,13 @@ impl Run {
         run
     }
 
-    /// Runs a plan on a thread of its own. With a nemesis, the run aims further faults.
-    fn attempt(simulation: &Simulation, options: Options, mut plan: Plan, nemesis: Option<&Nemesis>) -> Self {
-        let aiming = Aiming::new(&mut plan, nemesis);
+    /// Runs a plan on a thread of its own.
+    fn attempt(simulation: &Simulation, options: Options, mut plan: Plan, aims: Aims<'_>) -> Self {
+        let (nemesis, duplications) = aims.unzip();
+        let mut aiming = Aiming::new(&mut plan, nemesis);
+        aiming.duplications = duplications.unwrap_or_default().to_vec();
         let shared = Arc::new(Shared::new(plan));
+        shared.gauge.get_or_init(|| Gauge::new(memory::Limits::get()));
         let execute = {
             let (simulation, shared) = (simulation.clone(), Arc::clone(&shared));
             move || {
@@ -126,7 +145,12 @@ impl Run {
                 Self::execute(&simulation, &shared)
             }
         };
-        guard::watch(simulation.watchdog, &shared, execute).unwrap_or_else(|now_ms| Self::hung(&shared, now_ms))
+        match guard::watch(simulation.watchdog, &shared, execute) {
+            // The report would need further memory for the events and the history.
+            Ok(run) if run.is_out_of_memory() => Self { escape: run.escape, ..Self::empty(run.plan, Vec::new()) },
+            Ok(run) => run,
+            Err(now_ms) => Self::hung(&shared, now_ms),
+        }
     }
 
     /// Returns what is known of a run whose thread was abandoned.
@@ -140,6 +164,9 @@ impl Run {
         let host = shared.host();
         let name = host.and_then(|host| run.hosts.get(host));
         let mut failure = match shared.death.get().zip(name) {
+            Some((death, _)) if death.cause == DeathCause::OutOfMemory => {
+                return Self { escape: Some(memory::EXHAUSTED.to_owned()), ..empty };
+            }
             Some((death, name)) if death.is_excused => {
                 return Self { escape: Some(format!("{name} {} {EXCUSED_DEATH}", death.verb())), ..empty };
             }
@@ -299,7 +326,11 @@ impl Run {
         self.checked.is_vacuous() || !(needs_no_fault || is_tested && self.fired.contains(&true))
     }
 
-    /// Returns whether its thread was abandoned, so that only its plan is known.
+    pub(crate) fn is_out_of_memory(&self) -> bool {
+        self.escape.as_deref() == Some(memory::EXHAUSTED)
+    }
+
+    /// Returns whether its thread was abandoned or its memory has run out, so that only its plan is known.
     pub(crate) fn has_hung(&self) -> bool {
         self.hosts.is_empty()
     }

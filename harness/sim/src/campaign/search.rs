@@ -136,8 +136,9 @@ impl Search<'_> {
             } else if idle.is_empty() {
                 return None;
             } else {
-                // Some programs use their disks and connections mostly when they recover.
-                let job = |index, restarts| Job::Added(index, Some(self.kinds_for(&idle, restarts)));
+                // Some programs use their disks and connections mostly when they stop or recover.
+                let job =
+                    |index, restarts| Job::Added(index, Some(self.kinds_for(&idle, restarts, tally.has_listened)));
                 vec![job(first, false), job(first + 1, true)]
             };
             drop(tally);
@@ -151,10 +152,11 @@ impl Search<'_> {
     }
 
     /// Returns the kinds for a run in which the idle ones are likely to fire: these, and those that they need.
-    fn kinds_for(&self, idle: &[FaultKind], with_restarts: bool) -> Vec<FaultKind> {
+    fn kinds_for(&self, idle: &[FaultKind], with_restarts: bool, has_listened: bool) -> Vec<FaultKind> {
         let is_needed = |kind: &FaultKind| match kind {
             FaultKind::Crash => with_restarts || idle.contains(&FaultKind::TornWrite),
             FaultKind::Kill => with_restarts,
+            FaultKind::GracefulStop => has_listened,
             FaultKind::FailingDisk => idle.contains(&FaultKind::DiscardingSync),
             _ => false,
         };
@@ -166,7 +168,11 @@ impl Search<'_> {
         find_first(processors(), jobs.len() as u64, |index| {
             let outcome = self.run_job(&jobs[index as usize]);
             let is_final = matches!(outcome, Outcome::Final(_) | Outcome::Late);
-            lock(&outcomes).insert(index, outcome);
+            let mut outcomes = lock(&outcomes);
+            // A batch would otherwise hold the events of each run that repeats a failure.
+            if !self.is_known(&outcome, outcomes.range(..index).map(|(_, earlier)| earlier)) {
+                outcomes.insert(index, outcome);
+            }
             is_final.then_some(())
         });
 
@@ -183,6 +189,13 @@ impl Search<'_> {
             }
         }
         None
+    }
+
+    /// Returns whether an outcome is a failure that those of earlier batches or these earlier outcomes explain.
+    fn is_known<'o>(&self, outcome: &Outcome, mut earlier: impl Iterator<Item = &'o Outcome>) -> bool {
+        let Outcome::Failed(signature, _) = outcome else { return false };
+        self.failures.contains(signature)
+            || earlier.any(|earlier| matches!(earlier, Outcome::Failed(known, _) if known.explains(signature)))
     }
 
     fn run_job(&self, job: &Job) -> Outcome {
@@ -219,7 +232,7 @@ impl Search<'_> {
                 if let Some(kinds) = kinds {
                     nemesis.kinds.clone_from(kinds);
                 }
-                let run = Run::of_seed(simulation, &nemesis, seed);
+                let run = Run::of_seed(simulation, &nemesis, seed, kinds.is_some());
                 lock(self.tally).add(&run, false);
                 lock(self.tally).added += 1;
                 let variation = kinds.as_ref().map(|_| FOR_IDLE_KINDS.to_owned());

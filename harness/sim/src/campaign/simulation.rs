@@ -5,6 +5,7 @@ use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
 use crate::campaign::{gaps, statics, test};
+use crate::faults::plans::all_kinds;
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::DEFAULT_SETTINGS;
 use crate::kernel::world::Options;
@@ -49,7 +50,8 @@ pub struct Simulation {
     pub(super) listed: Vec<FaultKind>,
     /// The kinds that one call of `faults` has named, and that another has replaced by new ones.
     replaced: Vec<FaultKind>,
-    socket_buffer: Option<usize>,
+    /// The size that the test has set, which replaces that of any plan.
+    pub(super) socket_buffer: Option<usize>,
     disk: proofmark_disk::Settings,
     real_files: Vec<PathBuf>,
     pub(super) pinned: Vec<Plan>,
@@ -77,7 +79,7 @@ impl Simulation {
             variations: None,
             keeps_going: false,
             shrinks: true,
-            kinds: FaultKind::DEFAULT.to_vec(),
+            kinds: all_kinds(),
             excluded: Vec::new(),
             listed: Vec::new(),
             replaced: Vec::new(),
@@ -200,21 +202,20 @@ impl Simulation {
         Self { distinct_instants, ..self }
     }
 
-    /// Adds pauses, graceful stops, jumps of the wall clock and discarding syncs to the kinds of fault, and limits the
-    /// [buffers of connections](Self::socket_buffer) to 256 KiB. Later versions may add more. The kinds that
-    /// [`without`](Self::without) has named stay excluded.
+    /// Allows each kind of fault that [`without`](Self::without) has not named, as by default. It also limits the
+    /// [buffers of connections](Self::socket_buffer) to 256 KiB in saved plans that state no size.
     pub fn all_faults(mut self) -> Self {
-        self.socket_buffer.get_or_insert(256 << 10);
+        self.socket_buffer.get_or_insert(SOCKET_BUFFER);
         self.kinds = all_kinds().into_iter().filter(|kind| !self.excluded.contains(kind)).collect();
         self
     }
 
-    /// Allows only these kinds of fault, in place of any earlier choice. The default is [`FaultKind::DEFAULT`].
+    /// Allows only these kinds of fault, in place of any earlier choice. By default, all kinds are allowed.
     ///
     /// Each of them must have an effect. A later call may narrow the list, but one that swaps kinds leaves a gap.
     ///
     /// # Panics
-    /// If a kind is neither among those, nor one that [`all_faults`](Self::all_faults) adds.
+    /// If the simulator cannot inject a kind.
     #[track_caller]
     pub fn faults(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
         let wanted: Vec<_> = kinds.into_iter().collect();
@@ -238,7 +239,8 @@ impl Simulation {
         self
     }
 
-    /// Lets a write to a connection wait while its peer has not read this many bytes. By default it never waits.
+    /// Lets a write to a connection wait while its peer has not read this many bytes. With `usize::MAX`, it never
+    /// waits. By default, the plan of a seed has 256 KiB, and a saved plan keeps its own size.
     ///
     /// # Panics
     /// If the number is 0.
@@ -519,7 +521,7 @@ impl Simulation {
     /// Runs the plan of a seed, and returns it with the shapes of its episodes.
     pub(crate) fn run_seed(&self, seed: u64) -> (Run, Coverage) {
         let nemesis = self.nemesis(seed);
-        let run = Run::of_seed(self, &nemesis, seed);
+        let run = Run::of_seed(self, &nemesis, seed, false);
         let fired = run.plan.faults.iter().zip(&run.fired).filter_map(|(fault, has_fired)| has_fired.then_some(fault));
         let coverage = Coverage::of(&nemesis, fired);
         (run, coverage)
@@ -548,7 +550,8 @@ impl Simulation {
 
     fn compare(&self, run: Run) -> ShownRun {
         let other = (!run.has_hung() && run.escape.is_none()).then(|| Run::of(self, &run.plan));
-        match other {
+        // A failure stands even if there is no room to repeat it.
+        match other.filter(|other| !other.is_out_of_memory() || run.failure.is_none()) {
             Some(other) if other.has_hung() || other.escape.is_some() => {
                 ShownRun { run: other, other: None, shrunk_from: None, variation: None }
             }
@@ -584,12 +587,6 @@ impl Simulation {
     }
 }
 
-/// Returns the kinds of fault that the simulator can inject.
-fn all_kinds() -> Vec<FaultKind> {
-    use FaultKind::{DiscardingSync, GracefulStop, Pause, WallClockJump};
-    [FaultKind::DEFAULT, &[Pause, GracefulStop, WallClockJump, DiscardingSync]].concat()
-}
-
 #[track_caller]
 fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -598,6 +595,7 @@ fn millis(setting: &str, time: Duration, least: u64, most: u64) -> u64 {
 }
 
 pub(super) const DEFAULT_RUNS: u64 = 100;
+pub(super) const SOCKET_BUFFER: usize = 256 << 10;
 /// Observers suggest a leader or a lease, whose bugs often have a window that only a variation hits.
 const BUDGET_WITH_OBSERVERS: Budget = Budget { seeds: DEFAULT_RUNS / 4, variations: 3, min_runs: DEFAULT_RUNS };
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -6,7 +6,8 @@ use super::chase::Chase;
 use super::leader::Leader;
 use super::schedule::Schedule;
 use super::sync_crashes::SyncCrashes;
-use proofmark_scenario::{Aim, FaultKind, Nemesis, Plan};
+use proofmark_scenario::{Aim, Fault, FaultKind, Nemesis, Plan};
+use std::mem::take;
 
 /// The sources of aimed faults. The default has none.
 #[derive(Default)]
@@ -17,6 +18,8 @@ pub(crate) struct Aiming {
     steps: Option<Aim>,
     /// The step of each such fault that has been added to the plan.
     pub(crate) aimed: Vec<&'static str>,
+    /// The faults that enter the plan at the first datagram.
+    pub(crate) duplications: Vec<Fault>,
 }
 
 impl Aiming {
@@ -28,6 +31,14 @@ impl Aiming {
             sync_crashes: nemesis.and_then(|nemesis| SyncCrashes::of(nemesis, plan.seed)),
             steps: nemesis.map(|nemesis| nemesis.aim(plan.seed)),
             aimed: Vec::new(),
+            duplications: Vec::new(),
+        }
+    }
+
+    /// Adds the later ones of the faults that have waited for a datagram.
+    pub(crate) fn note_datagram(&mut self, faults: &mut Schedule, now_ms: u64) {
+        for fault in take(&mut self.duplications).into_iter().filter(|fault| fault.start_ms > now_ms) {
+            faults.add(fault);
         }
     }
 

@@ -3,6 +3,12 @@
 use proofmark_scenario::{Fault, FaultKind, Nemesis, Plan, Rng, odds};
 use std::mem::take;
 
+/// Returns the kinds of fault that the simulator can inject.
+pub(crate) fn all_kinds() -> Vec<FaultKind> {
+    use FaultKind::{DiscardingSync, Duplication, GracefulStop, Pause, WallClockJump};
+    [FaultKind::DEFAULT, &[Pause, GracefulStop, WallClockJump, DiscardingSync, Duplication]].concat()
+}
+
 /// Returns the plan of a seed. It may still aim at the leader.
 pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Plan {
     let mut plan = nemesis.plan(seed);
@@ -19,6 +25,45 @@ pub(crate) fn draw(nemesis: &Nemesis, seed: u64, allows_preemption: bool) -> Pla
     plan.fine_preemption = plan.preemption && rng.chance(odds::FINE_PREEMPTION);
     plan.faults.sort_by_key(|fault| fault.start_ms);
     plan
+}
+
+/// Takes the duplication of datagrams out of the kinds of a generator, unless it has no others, and draws these faults
+/// of a seed. They enter the plan at the first datagram, so that they displace no faults of a program without any.
+pub(crate) fn take_duplications(nemesis: &mut Nemesis, seed: u64) -> Vec<Fault> {
+    if nemesis.kinds.len() == 1 || !nemesis.kinds.contains(&FaultKind::Duplication) {
+        return Vec::new();
+    }
+    nemesis.kinds.retain(|&kind| kind != FaultKind::Duplication);
+
+    let mut duplicating = nemesis.clone();
+    duplicating.kinds = vec![FaultKind::Duplication];
+    let mut rng = Rng::of(seed, &[ADDITIONS, u64::MAX]);
+    if rng.chance(odds::DUPLICATIONS) { duplicating.unstructured(rng.next_u64()).faults } else { Vec::new() }
+}
+
+/// Helps the kinds of a run that was added because they had not fired. Some programs write only when they start or stop,
+/// so disk faults accompany each graceful stop, and each restart if syncs are to discard their data.
+pub(crate) fn aim_at_restarts(plan: &mut Plan, nemesis: &Nemesis) {
+    use FaultKind::{DiscardingSync, FailingDisk, FullDisk, GracefulStop, SlowDisk};
+    let discards = nemesis.kinds.contains(&DiscardingSync);
+    let kinds: Vec<_> = [FailingDisk, FullDisk, SlowDisk].into_iter().filter(|it| nemesis.kinds.contains(it)).collect();
+    let mut rng = Rng::of(plan.seed, &[ADDITIONS, u64::MAX - 1]);
+
+    let mut added = Vec::new();
+    if discards && plan.faults.iter().all(|fault| fault.kind != DiscardingSync) {
+        added.push(Fault::new(DiscardingSync, 0, 0));
+    }
+    for restart in plan.faults.iter().filter(|it| it.kind == GracefulStop || discards && it.kind.restarts()) {
+        let Some(&kind) = rng.pick(&kinds) else { break };
+        let end_ms = plan.duration_ms.min(restart.end_ms + nemesis.timeout_ms / 8);
+        let mut fault = Fault::new(kind, restart.start_ms, end_ms);
+        fault.hosts.clone_from(&restart.hosts);
+        fault.amount_ms = if kind == SlowDisk { nemesis.timeout_ms / 8 } else { 0 };
+        nemesis.refine_disk_fault(&mut fault, &mut rng);
+        added.push(fault);
+    }
+    plan.faults.extend(added);
+    plan.faults.sort_by_key(|fault| fault.start_ms);
 }
 
 /// Draws a few quick restarts of all servers at the end of the faults. The servers have stored the most by then, and

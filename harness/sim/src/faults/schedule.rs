@@ -24,7 +24,7 @@ pub(crate) struct Schedule {
     pub(super) servers: usize,
 }
 
-/// A fault with the indices of its hosts.
+/// A fault with the indices of its hosts, in ascending order.
 pub(crate) struct Injection {
     /// Its index in the plan.
     pub(crate) index: usize,
@@ -114,7 +114,7 @@ impl Schedule {
     /// Returns an active fault of a kind that affects the messages from one host to another.
     pub(crate) fn link_fault(&mut self, kind: FaultKind, from: usize, to: usize) -> Option<&mut Injection> {
         self.active_fault(kind, |fault| {
-            let leads = |from, to| fault.hosts.contains(&from) && fault.peers.contains(&to);
+            let leads = |from, to| fault.hosts.binary_search(&from).is_ok() && fault.peers.binary_search(&to).is_ok();
             leads(from, to) || kind != FaultKind::OneWayPartition && leads(to, from)
         })
     }

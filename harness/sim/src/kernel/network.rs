@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use std::mem::take;
 use std::net::SocketAddr;
 
-/// The messages that are under way, in the order of their sending, for each pair of hosts.
+/// The messages that are under way, for each pair of hosts that has any.
 #[derive(Default)]
-pub(crate) struct Network(BTreeMap<Link, Vec<Held>>);
+pub(crate) struct Network(BTreeMap<Link, Queue>);
 
 /// A segment or a datagram.
+#[derive(Clone)]
 pub(crate) struct Packet {
     pub(crate) sender: SocketId,
     /// The index of the receiving host.
@@ -29,11 +30,24 @@ pub(crate) struct Packet {
 /// The indices of two hosts, the higher first.
 type Link = (usize, usize);
 
+/// The messages between two hosts. A millisecond costs time only for those that become due or leave in it.
+#[derive(Default)]
+struct Queue {
+    /// The messages that are not yet due, by that time and by their `Send` events.
+    travelling: BTreeMap<(u64, usize), Held>,
+    /// The time at which the last segment of each sender among those is due.
+    last_due_ms: BTreeMap<SocketId, u64>,
+    /// The segments that are due but cannot pass, for each direction.
+    waiting: [Vec<Held>; 2],
+}
+
 struct Held {
     packet: Packet,
     /// The index of its `Send` event.
     send: usize,
     due_ms: u64,
+    /// Whether it repeats a datagram that has arrived.
+    is_copy: bool,
 }
 
 impl Network {
@@ -43,36 +57,37 @@ impl Network {
         packets.sort_by_key(Packet::link);
         for packet in packets {
             let (from, to) = (packet.sender.host, packet.to);
-            let held = self.0.entry(packet.link()).or_default();
-            let mut due_ms = packet.sent_ms + if from == to { 1 } else { latency_ms(world, from, to) };
-            if !packet.is_datagram() {
-                // The segments of a connection arrive in order.
-                due_ms =
-                    due_ms.max(held.iter().rfind(|it| it.packet.sender == packet.sender).map_or(0, |it| it.due_ms));
+            if packet.is_datagram() && from != to {
+                world.aiming.note_datagram(&mut world.faults, world.now_ms);
             }
+            let due_ms = packet.sent_ms + if from == to { 1 } else { latency_ms(world, from, to) };
             let ports = packet.addresses.map(|address| address.port());
             let send = world.record(from, EventKind::Send { to, ports, message: packet.message.clone() });
-            held.push(Held { packet, send, due_ms });
+            self.0.entry(packet.link()).or_default().add(Held { packet, send, due_ms, is_copy: false });
         }
     }
 
     /// Delivers the messages that are due. A segment that cannot pass waits, and such a datagram is lost.
     pub(crate) fn release(&mut self, world: &mut World) {
-        let now_ms = world.now_ms;
-        for held in self.0.values_mut() {
-            let leaves = |it: &mut Held| it.due_ms <= now_ms && (it.packet.is_datagram() || !it.packet.is_cut(world));
-            for Held { packet, send, .. } in held.extract_if(.., leaves).collect::<Vec<_>>() {
+        for queue in self.0.values_mut() {
+            for Held { packet, send, is_copy, .. } in queue.take_leaving(world) {
                 if packet.is_datagram() && (packet.is_cut(world) || packet.is_dropped(world)) {
                     world.record(packet.to, EventKind::Lose { send });
-                } else {
-                    world.record(packet.to, EventKind::Receive { send });
-                    if matches!(packet.message, Message::Data(_) | Message::Datagram(_)) {
-                        world.aiming.leader.note_data(packet.sender.host, packet.to);
-                    }
-                    world.stack().receive(packet);
+                    continue;
                 }
+                if packet.is_datagram() && !is_copy && packet.is_duplicated(world) {
+                    let due_ms = world.now_ms + latency_ms(world, packet.sender.host, packet.to);
+                    queue.add(Held { packet: packet.clone(), send, due_ms, is_copy: true });
+                }
+
+                world.record(packet.to, EventKind::Receive { send });
+                if matches!(packet.message, Message::Data(_) | Message::Datagram(_)) {
+                    world.aiming.leader.note_data(packet.sender.host, packet.to);
+                }
+                world.stack().receive(packet);
             }
         }
+        self.0.retain(|_, queue| !queue.is_empty());
     }
 
     /// Loses the segments that were still in the kernel of a host when it crashed: those that cannot pass, and those
@@ -80,17 +95,67 @@ impl Network {
     pub(crate) fn lose_unsent(&mut self, host: usize, world: &mut World) {
         for other in (0..world.hosts.len()).filter(|&other| other != host) {
             let last_ms = world.now_ms + world.rng(host).below(2 * LONGEST_LATENCY_MS);
-            let Some(held) = self.0.get_mut(&link(host, other)) else { continue };
-            held.retain(|Held { packet, send, due_ms }| {
-                let is_segment = packet.sender.host == host && !packet.is_datagram();
-                let is_lost = is_segment && (*due_ms > last_ms || packet.is_cut(world));
-                if is_lost {
-                    world.record(packet.to, EventKind::Lose { send: *send });
+            let Some(queue) = self.0.get_mut(&link(host, other)) else { continue };
+            for held in take(queue).into_messages() {
+                let is_segment = held.packet.sender.host == host && !held.packet.is_datagram();
+                if is_segment && (held.due_ms > last_ms || held.packet.is_cut(world)) {
+                    world.record(held.packet.to, EventKind::Lose { send: held.send });
+                } else {
+                    queue.add(held);
                 }
-                !is_lost
-            });
+            }
         }
         self.0.remove(&link(host, host));
+    }
+}
+
+impl Queue {
+    /// Adds a message. A segment becomes due no earlier than the previous one of its connection.
+    fn add(&mut self, mut held: Held) {
+        if !held.packet.is_datagram() {
+            let last_ms = self.last_due_ms.entry(held.packet.sender).or_default();
+            held.due_ms = held.due_ms.max(*last_ms);
+            *last_ms = held.due_ms;
+        }
+        self.travelling.insert((held.due_ms, held.send), held);
+    }
+
+    /// Takes the datagrams that are due and the segments that can pass, in the order of their sending.
+    fn take_leaving(&mut self, world: &mut World) -> Vec<Held> {
+        let mut leaving = Vec::new();
+        while let Some(first) = self.travelling.first_entry()
+            && first.get().due_ms <= world.now_ms
+        {
+            let held = first.remove();
+            let Packet { sender, to, .. } = held.packet;
+            if held.packet.is_datagram() {
+                leaving.push(held);
+                continue;
+            }
+            if self.last_due_ms.get(&sender) == Some(&held.due_ms) {
+                self.last_due_ms.remove(&sender);
+            }
+            self.waiting[usize::from(sender.host < to)].push(held);
+        }
+
+        for segments in &mut self.waiting {
+            if segments.first().is_some_and(|first| !first.packet.is_cut(world)) {
+                leaving.append(segments);
+            }
+        }
+        leaving.sort_by_key(|held| held.send);
+        leaving
+    }
+
+    fn is_empty(&self) -> bool {
+        self.travelling.is_empty() && self.waiting.iter().all(Vec::is_empty)
+    }
+
+    /// Returns all its messages, in the order of their sending.
+    fn into_messages(self) -> Vec<Held> {
+        let mut messages: Vec<_> = self.waiting.into_iter().flatten().chain(self.travelling.into_values()).collect();
+        messages.sort_by_key(|held| held.send);
+        messages
     }
 }
 
@@ -111,6 +176,15 @@ impl Packet {
     fn is_dropped(&self, world: &mut World) -> bool {
         world.faults.note_link_occasion(&[FaultKind::Loss], self.sender.host, self.to, world.now_ms);
         world.rng(self.to).one_in(3) && world.faults.fires_on_link(FaultKind::Loss, self.sender.host, self.to)
+    }
+
+    fn is_duplicated(&self, world: &mut World) -> bool {
+        let (from, to) = (self.sender.host, self.to);
+        world.faults.note_link_occasion(&[FaultKind::Duplication], from, to, world.now_ms);
+        // Saved plans depend on the number of random streams, so only an active fault draws one.
+        world.faults.link_fault(FaultKind::Duplication, from, to).is_some()
+            && world.rng(to).one_in(3)
+            && world.faults.fires_on_link(FaultKind::Duplication, from, to)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
+use crate::kernel::memory::{self, Gauge};
 use proofmark_child::internal::lock;
 use proofmark_scenario::Plan;
 use std::path::PathBuf;
@@ -21,6 +22,8 @@ pub(crate) struct Shared {
     pub(crate) names: OnceLock<Vec<String>>,
     /// Whether a host has asked for the ID of its process.
     pub(crate) has_read_process_id: AtomicBool,
+    /// The watch on the memory of the program, if the run has one.
+    pub(crate) gauge: OnceLock<Gauge>,
     /// A copy of the plan, with the faults that the run has aimed so far.
     pub(super) plan: Arc<Mutex<Plan>>,
     events: Mutex<Vec<Event>>,
@@ -79,6 +82,7 @@ impl Shared {
             plan: Arc::new(plan.into()),
             events,
             discarded: OnceLock::new(),
+            gauge: OnceLock::new(),
             death: OnceLock::new(),
             on_death: OnceLock::new(),
             host: NO_HOST.into(),
@@ -102,9 +106,22 @@ impl Shared {
 
     /// Appends an event, and returns its index.
     pub(super) fn record(&self, time_ms: u64, host: Option<usize>, kind: EventKind) -> usize {
+        self.check_memory();
         let mut events = self.events();
+        // Doubling a long list could exhaust the address space between two measurements.
+        if events.len() == events.capacity() {
+            let more = (events.len() / 8).max(MIN_EVENTS);
+            events.reserve_exact(more);
+        }
         events.push(Event { time_ms, host, kind });
         events.len() - 1
+    }
+
+    /// Ends the run as incomplete if the program is running out of memory.
+    pub(crate) fn check_memory(&self) {
+        if self.gauge.get().is_some_and(Gauge::is_exceeded) {
+            self.escape.get_or_init(|| memory::EXHAUSTED.to_owned());
+        }
     }
 
     pub(crate) fn host(&self) -> Option<usize> {
@@ -116,6 +133,7 @@ impl Shared {
     }
 }
 
+const MIN_EVENTS: usize = 256;
 const NO_HOST: usize = usize::MAX;
 const ABORT: &str = "It calls `abort`. Rust does so too if an allocation fails or a panic cannot unwind, and then \
                      prints the reason.";

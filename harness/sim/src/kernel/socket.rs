@@ -36,7 +36,7 @@ pub(crate) struct Stack<'a> {
 }
 
 /// The name of a socket. No other socket of the run ever has it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SocketId {
     pub(crate) host: usize,
     number: u64,
@@ -199,6 +199,7 @@ impl Stack<'_> {
         addresses: [SocketAddr; 2],
         message: Message,
     ) {
+        self.shared.check_memory();
         let sent_ms = self.hosts[sender.host].clock.reached_ms(self.now_ms);
         self.outbox.push(Packet { sender, to, receiver, addresses, message, sent_ms });
     }

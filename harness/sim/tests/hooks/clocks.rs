@@ -3,7 +3,7 @@
 use super::{ms, on_thread};
 use crate::faults::{A, observe};
 use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
-use proofmark_sim::{Simulation, note};
+use proofmark_sim::note;
 use std::collections::{BTreeSet, HashSet};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -56,7 +56,7 @@ fn a_long_busy_wait_needs_few_readings() {
 
 #[test]
 fn instants_are_distinct_and_no_sleep_seems_too_short() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || {
             let instants = [(); 100].map(|()| Instant::now());
             assert!(instants.is_sorted_by(|earlier, later| earlier < later));

@@ -13,7 +13,7 @@ use tempfile::NamedTempFile;
 
 fn simulation(main: impl Fn() -> io::Result<()> + Send + Sync + 'static) -> Simulation {
     let main = Arc::new(main);
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let main = Arc::clone(&main);
         cluster.server("a", async move || {
             main()?;
@@ -132,7 +132,7 @@ fn a_static_cannot_keep_a_file_or_a_thread() {
 
 #[test]
 fn a_thread_of_the_setup_may_get_no_work() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         let (sender, receiver) = mpsc::channel();
         thread::spawn(move || receiver.iter().count());
         cluster.server("a", async move || {

@@ -83,7 +83,7 @@ fn raw_system_calls_reach_the_simulated_disk_or_the_report_has_a_gap() {
         }
         Ok(())
     });
-    let has_gap = report.to_string().contains("no-system-call-trap");
+    let has_gap = report.to_string().contains("cannot trap system calls");
     assert_eq!(log.texts(), vec!["atomic"; if has_gap { 0 } else { 2 }], "{report}");
 }
 
@@ -97,7 +97,7 @@ fn a_destructor_that_the_test_runs_removes_only_the_files_of_the_test() {
     }
     let (_directory, root) = prepare();
     let (before, shared) = (tree(&root).unwrap(), root.clone());
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         let own = tempfile::tempdir_in(&shared).unwrap();
         fs::write(own.path().join("file"), "of the setup").unwrap();
         let (state, data) = (std::cell::OnceCell::new(), shared.join("deep"));

@@ -12,7 +12,7 @@ fn counter<D: Send + 'static>(
     open: impl Fn() -> Result<D, Error> + Copy + Send + Sync + 'static,
     add: impl Fn(&D, i64) -> Result<i64, Error> + Copy + Send + Sync + 'static,
 ) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", async move || -> Result<(), Error> {
             let mut database = spawn_blocking(open).await??;
             let listener = TcpListener::bind("0.0.0.0:1").await?;
@@ -31,7 +31,7 @@ fn counter<D: Send + 'static>(
             Ok(Reply::ok(stream.read_i64().await?))
         });
     });
-    simulation.timeout(TIMEOUT).all_faults().shrinking(false).seeds(12)
+    simulation.timeout(TIMEOUT).shrinking(false).seeds(12)
 }
 
 fn sqlite(journal: &'static str, synchronous: &'static str) -> Simulation {

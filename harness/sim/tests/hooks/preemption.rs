@@ -12,7 +12,7 @@ use tokio::net::UdpSocket;
 
 /// Returns a server that repeats a round of work, which returns whether its result is right.
 fn rounds(round: impl AsyncFn() -> io::Result<bool> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("a", async move || {
             for _ in 0..8 {
                 if !round().await? {

@@ -3,7 +3,7 @@
 use super::{ms, on_thread};
 use crate::faults::{A, observe};
 use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
-use proofmark_sim::{FaultKind, Simulation, Verdict, note};
+use proofmark_sim::{FaultKind, Verdict, note};
 use std::collections::BTreeSet;
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::net::{TcpListener, TcpStream};
@@ -101,7 +101,7 @@ fn blocking_sockets_and_further_runtimes_work_on_threads() {
 
 #[test]
 fn the_panic_of_a_thread_is_reported() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || {
             thread::spawn(|| panic!("planted"));
             forever().await
@@ -147,7 +147,7 @@ fn the_threads_of_an_ended_process_return_or_stop_and_have_no_effect() {
 #[test]
 fn a_lock_that_all_runs_share_does_not_change_them() {
     static SHARED: Mutex<u64> = Mutex::new(0);
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || -> io::Result<()> {
             let own = Arc::new(Mutex::new(()));
             loop {
@@ -177,7 +177,7 @@ fn a_lock_that_all_runs_share_does_not_change_them() {
 fn a_task_can_join_a_thread_that_waits_for_a_lock_outside_the_run() {
     static SHARED: Mutex<()> = Mutex::new(());
     static ATTEMPTS: AtomicUsize = AtomicUsize::new(0);
-    let simulation = Simulation::new(|cluster| {
+    let simulation = crate::simulate(|cluster| {
         cluster.server("a", async || -> io::Result<()> {
             let worker = thread::spawn(|| {
                 ATTEMPTS.fetch_add(1, Ordering::SeqCst);

@@ -28,7 +28,7 @@ fn the_faults_of_each_kind_fire() {
 }
 
 fn simulation(syncs: bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("desk", async move || serve(syncs).await);
         let connect = async |_| Ok(());
         cluster.clients(2, workload::unique_ids(), connect, async |(), _| {

@@ -117,7 +117,7 @@ async fn take_ticket() -> Result<Reply, Error> {
 }
 
 fn simulation(bug: Option<Bug>) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         cluster.server("desk", async move || serve(bug).await);
         cluster.clients(1, workload::unique_ids(), async |_| Ok(()), async |(), _| take_ticket().await);
         cluster.observers(async |_| Ok(()), async |(), _| take_ticket().await);

@@ -23,7 +23,7 @@ fn a_pin_catches_the_lost_write() {
 }
 
 fn simulation(syncs: bool) -> Simulation {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = crate::simulate(move |cluster| {
         for name in ["a", "b", "c"] {
             cluster.server(name, async move || serve(syncs).await);
         }

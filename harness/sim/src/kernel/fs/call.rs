@@ -218,7 +218,7 @@ impl Device<'_> {
         if call.kind.fails_at_random() {
             self.faults.note_occasion(&[FaultKind::FailingDisk], self.host, self.now_ms);
         }
-        if matches!(call.kind, CallKind::Sync(_)) {
+        if matches!(call.kind, CallKind::Sync(_)) && call.number.is_some_and(|file| self.state.disk.is_dirty(file)) {
             self.faults.note_occasion(&[FaultKind::DiscardingSync], self.host, self.now_ms);
         }
 

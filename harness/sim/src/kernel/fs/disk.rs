@@ -262,6 +262,11 @@ impl Disk {
         self.nodes.get(&file).map_or(0, |node| node.discards)
     }
 
+    /// Returns whether a file has bytes or a length that are not durable.
+    pub(super) fn is_dirty(&self, file: u64) -> bool {
+        !self.model.is_synced(file)
+    }
+
     pub(super) fn add_handle(&mut self, handle: &Arc<Open>, inode: Inode) {
         self.record_closes();
         self.handles.push((Arc::downgrade(handle), inode.number));

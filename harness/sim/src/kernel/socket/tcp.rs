@@ -85,7 +85,9 @@ impl Stack<'_> {
             }
         }
         let length = length.min(stream.received.len());
-        let bytes = stream.received.make_contiguous()[..length].to_vec();
+        let (front, back) = stream.received.as_slices();
+        let of_front = length.min(front.len());
+        let bytes = [&front[..of_front], &back[..length - of_front]].concat();
         if !peeks {
             stream.received.drain(..length);
             if let Some(peer) = stream.peer {

@@ -4,12 +4,11 @@
 
 use super::{Caller, Kernel, escape};
 use crate::kernel::event::{EventKind, Status};
+use crate::kernel::memory::Usage;
 use crate::kernel::shared::{Death, DeathCause};
 use crate::kernel::world::{self, World};
 use crate::kernel::{guard, threads};
 use proofmark_hooks::{Exit, Exits, outside};
-use std::fs::File;
-use std::io::Read;
 use std::sync::Arc;
 
 /// The memory that the hosts of a run have taken from the system, in bytes.
@@ -69,7 +68,7 @@ impl Memory {
     /// the growth of the program, since other tests add to that.
     fn grow(&mut self, bytes: isize, limit: u64) -> bool {
         if bytes > 0 && self.mapped > limit / SHARE_OF_RUN {
-            let resident = outside(resident_bytes).unwrap_or(0);
+            let resident = outside(Usage::read).map_or(0, |usage| usage.resident);
             let baseline = self.baseline.map_or(resident, |baseline| baseline.min(resident));
             self.baseline = Some(baseline);
             self.is_exhausted |= resident - baseline > limit;
@@ -116,15 +115,6 @@ fn release_disks(world: &mut World, host: usize) {
     for host in &mut world.hosts {
         drop(std::mem::take(&mut host.disk));
     }
-}
-
-/// Returns the resident size of the program. It does not allocate, since its caller is an allocator.
-fn resident_bytes() -> Option<u64> {
-    let mut buffer = [0; 4_096];
-    let length = File::open("/proc/self/status").ok()?.read(&mut buffer).ok()?;
-    let line = buffer[..length].split(|&byte| byte == b'\n').find_map(|line| line.strip_prefix(b"VmRSS:"))?;
-    let kibibytes: u64 = str::from_utf8(line).ok()?.split_whitespace().next()?.parse().ok()?;
-    Some(kibibytes << 10)
 }
 
 /// A run is blamed only if it has mapped one part in so many of the limit. Parallel runs may cause the rest.

@@ -1,0 +1,1 @@
+../../../../../check/src/runtime/memory/group.rs
