@@ -1,5 +1,6 @@
 //! A plan of version 8, with a server that sends back what it reads, and a client with large requests.
 
+use super::{assert_catches, plan};
 use crate::{Reads, TIMEOUT};
 use proofmark_sim::history::CheckResult;
 use proofmark_sim::net::{TcpListener, TcpStream};
@@ -8,10 +9,22 @@ use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 #[test]
+fn the_plan_catches_the_deadlock_only_with_its_buffers() {
+    let file = "8bdd6039/socket-buffer.json";
+    assert_catches(file, "recovery", simulation(false).pin_seeds(0), &simulation(true));
+
+    // Plans of earlier versions lack the field.
+    let mut plan = plan(file);
+    plan.socket_buffer = None;
+    assert_eq!(simulation(false).replay(&plan).unwrap().rule(), None);
+}
+
+#[test]
 fn the_default_buffers_show_a_deadlock() {
     let report = simulation(false).run();
     assert_eq!(report.rule(), Some("recovery"), "{report}");
     assert!(report.to_string().contains("call `Simulation::socket_buffer`"), "{report}");
+    assert_eq!(report.plan().unwrap().socket_buffer.unwrap().get(), 256 << 10);
 
     for passing in [simulation(true), simulation(false).socket_buffer(usize::MAX)] {
         let report = passing.seeds(2).accept(["ineffective-fault"]).run();
