@@ -166,7 +166,8 @@ fn a_saved_failure_can_be_replayed_and_pinned() {
 #[test]
 fn as_a_user_would() {
     let excluded = env::var_os(EXCLUDE).map(|_| FaultKind::ShortWrite);
-    simulation(env::var_os(PLANT).map(|_| Bug::ReadsOnce)).without(excluded).seeds(10).assert_ok();
+    let simulation = simulation(env::var_os(PLANT).map(|_| Bug::ReadsOnce));
+    simulation.faults([FaultKind::ShortWrite, FaultKind::Kill]).without(excluded).seeds(10).assert_ok();
 }
 
 #[test]

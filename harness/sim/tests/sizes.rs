@@ -8,7 +8,7 @@ use std::process::Command;
 use std::{env, io, thread};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-/// A partition holds all segments for most of the run. Looking at each in each millisecond would take 400 million steps.
+/// A partition holds all segments for most of the run. Looking at each in each millisecond would take minutes.
 #[test]
 fn many_hosts_files_and_messages_in_flight_fit_and_leave_a_small_report() {
     const SEGMENTS: usize = 40_000;

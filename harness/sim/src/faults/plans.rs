@@ -41,8 +41,8 @@ pub(crate) fn take_duplications(nemesis: &mut Nemesis, seed: u64) -> Vec<Fault> 
     if rng.chance(odds::DUPLICATIONS) { duplicating.unstructured(rng.next_u64()).faults } else { Vec::new() }
 }
 
-/// Helps the kinds of a run that was added because they had not fired. Some programs write only when they start or stop,
-/// so disk faults accompany each graceful stop, and each restart if syncs are to discard their data.
+/// Adds disk faults to a run for the kinds that have not fired. Some programs write only when they start or stop, so a
+/// disk fault accompanies each graceful stop, and each restart if syncs are to discard their data.
 pub(crate) fn aim_at_restarts(plan: &mut Plan, nemesis: &Nemesis) {
     use FaultKind::{DiscardingSync, FailingDisk, FullDisk, GracefulStop, SlowDisk};
     let discards = nemesis.kinds.contains(&DiscardingSync);
