@@ -15,6 +15,7 @@ use crate::names::{self, Stamped};
 use crate::ranges::ALL;
 use crate::{Durability, Id, Settings, Stamp};
 use history::{FileState, History};
+use std::collections::BTreeMap;
 use std::iter;
 use std::sync::Arc;
 
@@ -32,6 +33,8 @@ pub trait Contents {
 pub struct CrashStates {
     settings: Settings,
     names: Vec<Stamped>,
+    /// The indices of the directory operations on each object, the oldest first.
+    names_by_object: BTreeMap<Id, Vec<usize>>,
     /// The unsynced files, in the order of their numbers.
     files: Vec<History>,
 }
@@ -58,7 +61,12 @@ impl CrashStates {
         files: impl Iterator<Item = (Id, Arc<File>)>,
         contents: &dyn Contents,
     ) -> Self {
-        Self { settings, names, files: files.map(|(id, log)| History::new(settings, id, log, contents)).collect() }
+        let mut names_by_object: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (index, name) in names.iter().enumerate() {
+            names_by_object.entry(name.change.object().id).or_default().push(index);
+        }
+        let files = files.map(|(id, log)| History::new(settings, id, log, contents)).collect();
+        Self { settings, names, names_by_object, files }
     }
 
     /// Returns the state in which all changes survive.

@@ -503,6 +503,12 @@ impl Disk {
         self.memory
     }
 
+    /// Returns the approximate number of entries that a clone copies, at once or when their files change.
+    pub fn entries(&self) -> usize {
+        let changes: usize = self.files.values().map(|log| log.changes.len()).sum();
+        changes + self.files.len() + self.names.len() + self.ext4.inodes.len()
+    }
+
     fn is_ext4(&self) -> bool {
         self.settings.durability == Durability::Ext4
     }

@@ -82,6 +82,7 @@ mod faults;
 mod gaps;
 mod groups;
 mod host;
+mod limits;
 mod long_walk;
 mod lossless;
 mod output;
@@ -145,6 +146,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             max_failures: 8,
             real_files: Vec::new(),
             max_run_memory: 2 << 30,
+            max_memory: None,
         };
         CrashTest { driver: self, recovery: Recovery::new(reopen), options }
     }
@@ -215,6 +217,7 @@ struct Options {
     max_failures: usize,
     real_files: Vec<PathBuf>,
     max_run_memory: u64,
+    max_memory: Option<u64>,
 }
 
 /// # What the code promises
@@ -429,6 +432,13 @@ impl<M, C> CrashTest<M, C> {
     /// without limit. The default is 2 GiB.
     pub fn max_run_memory(mut self, bytes: u64) -> Self {
         self.options.max_run_memory = bytes;
+        self
+    }
+
+    /// Limits the memory of the whole process while faults are tried. A test that needs more is *incomplete*. The
+    /// default is 80 % of the memory that is available.
+    pub fn max_memory(mut self, bytes: u64) -> Self {
+        self.options.max_memory = Some(bytes);
         self
     }
 

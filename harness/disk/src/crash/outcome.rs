@@ -99,13 +99,17 @@ impl CrashStates {
 
     /// Returns the index of a file's creation, if that is unsynced.
     pub(super) fn creation(&self, file: Id) -> Option<usize> {
-        self.names.iter().position(|it| matches!(*it.change, NameChange::Create { object, .. } if object.id == file))
+        self.names_of(file).find(|&index| matches!(*self.names[index].change, NameChange::Create { .. }))
     }
 
     /// Returns whether a file has ever had a name in a state.
     pub(super) fn exists(&self, state: &State, file: Id) -> bool {
-        let mut names = iter::zip(&self.names, &state.names);
-        self.creation(file).is_none() || names.any(|(name, is_lost)| !is_lost && name.change.object().id == file)
+        self.creation(file).is_none() || self.names_of(file).any(|index| !state.names[index])
+    }
+
+    /// Returns the indices of the directory operations on a file.
+    fn names_of(&self, file: Id) -> impl Iterator<Item = usize> {
+        self.names_by_object.get(&file).into_iter().flatten().copied()
     }
 
     fn existing<'a>(&'a self, state: &'a State) -> impl Iterator<Item = (&'a History, &'a FileState)> {

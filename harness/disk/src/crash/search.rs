@@ -74,17 +74,29 @@ impl CrashStates {
     /// Adds the variants of some states in which a file is shorter.
     fn add_lengths(&self, states: &mut Vec<State>, file: usize, limit: usize) -> Option<()> {
         let history = &self.files[file];
-        for mut state in states.clone() {
-            let mut length = history.length(&state.files[file]);
+        // A state grows with the unsynced data, so none is copied unless all fit.
+        let mut variants = Vec::new();
+        for (index, state) in states.iter().enumerate() {
+            let mut lengths = FileState { lost: Vec::new(), ..state.files[file] };
+            let mut length = history.length(&lengths);
             while length > 0 {
-                state.files[file].max_length = length - 1;
-                let shorter = history.length(&state.files[file]);
+                lengths.max_length = length - 1;
+                let shorter = history.length(&lengths);
                 if shorter == length {
                     break;
                 }
                 length = shorter;
-                push(states, state.clone(), limit)?;
+                variants.push((index, lengths.max_length));
+                if states.len() + variants.len() > limit {
+                    return None;
+                }
             }
+        }
+
+        for (index, max_length) in variants {
+            let mut state = states[index].clone();
+            state.files[file].max_length = max_length;
+            states.push(state);
         }
         Some(())
     }

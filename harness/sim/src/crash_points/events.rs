@@ -169,7 +169,7 @@ fn describe_crash(crash: &Crash, number: impl Fn(usize) -> usize) -> Event {
     };
 
     let mut phrases = Vec::new();
-    if crash.state.is_some() && point.disk.has_unwritten_pages() {
+    if crash.state.is_some() && crash.disk.has_unwritten_pages() {
         phrases.push("the data of the failed sync, which could still be read from the cache".to_owned());
     }
     let losses = crash.losses();

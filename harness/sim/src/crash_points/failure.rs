@@ -2,7 +2,7 @@
 
 use super::host::Recording;
 use super::recorder::{Chance, Place, Point};
-use crate::kernel::fs::disk::Loss;
+use crate::kernel::fs::disk::{Disk, Loss};
 use proofmark_check::AnyAction;
 use proofmark_disk::{CrashStates, FileOutcome, Lost, SECTOR, State};
 use proofmark_engine::internal::link::{Path, Rule, Stage, Start, Symptom};
@@ -22,6 +22,8 @@ pub(super) struct Crash {
     pub(super) recording: Arc<Recording>,
     /// The index of the point.
     pub(super) point: usize,
+    /// The disk at that point, and the states that a crash may leave of it.
+    pub(super) disk: Arc<Disk>,
     pub(super) space: Arc<CrashStates>,
     /// The state of the disk afterwards. It is `None` if only the process is killed, which leaves its changes unsynced.
     pub(super) state: Option<State>,
@@ -167,6 +169,21 @@ impl Failure {
 }
 
 impl Crash {
+    /// Returns the crash at a point that loses nothing.
+    pub(super) fn lossless(recording: &Arc<Recording>, point: usize, next: Next) -> Self {
+        let disk = Arc::new(recording.log.points[point].disk.restore());
+        let space = Arc::new(disk.crash_states());
+        let state = Some(space.nothing_lost());
+        Self { recording: Arc::clone(recording), point, disk, space, state, next }
+    }
+
+    /// Returns another crash at the same point.
+    pub(super) fn with(&self, state: Option<State>, next: Next) -> Self {
+        let Self { recording, point, disk, space, .. } = self;
+        let recording = Arc::clone(recording);
+        Self { recording, point: *point, disk: Arc::clone(disk), space: Arc::clone(space), state, next }
+    }
+
     pub(super) fn point(&self) -> &Point {
         &self.recording.log.points[self.point]
     }
@@ -177,7 +194,7 @@ impl Crash {
     }
 
     pub(super) fn losses(&self) -> Vec<Loss> {
-        self.state.as_ref().map_or_else(Vec::new, |state| self.point().disk.losses(&self.space, state))
+        self.state.as_ref().map_or_else(Vec::new, |state| self.disk.losses(&self.space, state))
     }
 
     /// Returns whether it keeps only a part of what a write has put into one sector, as when the file ends there.
@@ -198,7 +215,8 @@ impl Crash {
 
     /// Returns the index of the call that has made a lost change, unless an earlier incarnation has made it.
     pub(super) fn call_of(&self, loss: &Loss) -> Option<usize> {
-        self.recording.log.calls[..self.point().calls].iter().rposition(|call| call.stamp_before < loss.stamp)
+        let calls = &self.recording.log.calls[..self.point().calls];
+        calls.partition_point(|call| call.stamp_before < loss.stamp).checked_sub(1)
     }
 }
 

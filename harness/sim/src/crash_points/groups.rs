@@ -124,7 +124,7 @@ impl Test<'_> {
                         return ended("early, at a failure that it cannot skip.");
                     }
                 }
-                Err(Stop::Escape(escape)) => return ended(&format!("early, since {escape}")),
+                Err(Stop::Incomplete(reason)) => return ended(&format!("early, since {reason}")),
                 Err(Stop::Timeout) if self.timeout.is_some() => return ended("at the test's `time_limit`."),
                 Err(Stop::Timeout) if self.is_late() => {
                     return ended(&format!("after {}. {LONGER}", duration(EXTRA_TIME.as_secs_f64())));
@@ -308,7 +308,7 @@ fn divergence(search: &Search<'_>, shrunk: &Shrunk, group: &Group) -> Option<Div
     let run = match search.record_path(&path) {
         Ok(run) => run,
         Err(Stop::Failed(without_faults)) => without_faults.last,
-        Err(Stop::Timeout | Stop::Escape(_)) => return None,
+        Err(Stop::Timeout | Stop::Incomplete(_)) => return None,
     };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
     divergence.needs = pins::needs(failure);

@@ -115,8 +115,18 @@ impl Hosts {
     /// # Panics
     /// If anything but the code panics.
     pub(super) fn record(self: &Arc<Self>, link: &Arc<RecoveringLink>, trial: &Trial) -> Recording {
+        self.record_within(u64::MAX, link, trial)
+    }
+
+    /// Like [`record`](Self::record), but takes no further snapshots once the process has grown beyond a size.
+    pub(super) fn record_within(
+        self: &Arc<Self>,
+        max_memory: u64,
+        link: &Arc<RecoveringLink>,
+        trial: &Trial,
+    ) -> Recording {
         let disturbance = |(_, is_disturbed): &(_, bool)| if *is_disturbed { Disturbed::Yes } else { Disturbed::No };
-        let (recording, is_disturbed) = guard::undisturbed(|| self.attempt(link, trial), disturbance);
+        let (recording, is_disturbed) = guard::undisturbed(|| self.attempt(max_memory, link, trial), disturbance);
         if is_disturbed {
             _ = self.escape.set(DISTURBED.to_owned());
         }
@@ -124,11 +134,11 @@ impl Hosts {
     }
 
     /// Runs a trial, and also returns whether a thread outside of the host has decided its order.
-    fn attempt(self: &Arc<Self>, link: &Arc<RecoveringLink>, trial: &Trial) -> (Recording, bool) {
+    fn attempt(self: &Arc<Self>, max_memory: u64, link: &Arc<RecoveringLink>, trial: &Trial) -> (Recording, bool) {
         let shared = shared(trial.incarnation.seed);
         let log = Arc::default();
         let work = {
-            let recorder = Recorder::new(Arc::clone(&log), trial.options);
+            let recorder = Recorder::new(Arc::clone(&log), trial.options, max_memory);
             let hosts = Arc::clone(self);
             let shared = Arc::clone(&shared);
             let link = Arc::clone(link);
@@ -216,7 +226,7 @@ impl Machine for Hosts {
         let wake = sender.clone();
         _ = shared.on_death.set(Box::new(move || _ = wake.send(())));
         let work = AssertUnwindSafe(|| {
-            let recorder = Recorder::new(Arc::new(Mutex::default()), RecorderOptions::default());
+            let recorder = Recorder::new(Arc::new(Mutex::default()), RecorderOptions::default(), u64::MAX);
             self.install(Arc::clone(&shared), recorder, None, Boot::default());
             run_as_host(run);
         });

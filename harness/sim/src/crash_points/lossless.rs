@@ -29,8 +29,8 @@ impl Search<'_> {
             return all;
         }
 
-        // A deadline must not turn a known failure into a new one.
-        let search = Self { deadline: None, ..self.restarted() };
+        // A limit must not turn a known failure into a new one.
+        let search = Self { deadline: None, memory_limit: None, ..self.restarted() };
         for moment in [Moment::Unchanged, Moment::Earlier, Moment::Later] {
             if moment == Moment::Unchanged && failure.is_lossless() {
                 continue;
@@ -52,9 +52,7 @@ impl Search<'_> {
             if allowed(&recording, point).is_none() {
                 return Ok(());
             }
-            let space = Arc::new(recording.log.points[point].disk.crash_states());
-            let state = Some(space.nothing_lost());
-            previous = Some(Crash { recording, point, space, state, next: crash.next });
+            previous = Some(Crash::lossless(&recording, point, crash.next));
         }
         self.repeat_incarnation(&failure.last, failure.failed_stage(), previous).map(drop)
     }
@@ -82,7 +80,7 @@ impl Search<'_> {
             let states = allowed(&crash.recording, crash.point).expect("the model says what the crash may leave");
             let point = crash.point();
             trial.incarnation.start = Start::Reopen(Arc::clone(states));
-            trial.disk = Some(Arc::new(point.disk.after_crash(&crash.space, &crash.space.nothing_lost())));
+            trial.disk = Some(Arc::new(crash.disk.after_crash(&crash.space, &crash.space.nothing_lost())));
             trial.boot = Boot { set_back_ms: 0, ..crash.recording.trial.boot.after_crash(point.clock_ms) };
         }
         trial.origin = origin;

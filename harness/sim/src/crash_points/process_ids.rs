@@ -21,7 +21,7 @@ impl Search<'_> {
         // The last action, or else `create`, is followed by its comparison and the drop.
         match search.record_path(&path).and_then(|run| search.try_run(&run, run.log.stages.len().saturating_sub(3))) {
             Err(Stop::Failed(other)) if other.symptom().details == failure.symptom().details => None,
-            Err(Stop::Timeout | Stop::Escape(_)) => None,
+            Err(Stop::Timeout | Stop::Incomplete(_)) => None,
             Ok(()) | Err(Stop::Failed(_)) => Some(search.restarted()),
         }
     }

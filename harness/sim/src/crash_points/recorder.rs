@@ -4,8 +4,8 @@ use super::faults::{Fault, applies, effect};
 use super::output;
 use super::timers::Pause;
 use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObserver};
-use crate::kernel::fs::disk::Disk;
-use proofmark_check::AnyState;
+use crate::kernel::fs::disk::{Disk, Snapshot};
+use proofmark_check::{AnyState, memory};
 use proofmark_child::internal::lock;
 use proofmark_engine::internal::link::{Stage, is_channel_error};
 use proofmark_scenario::FaultKind;
@@ -19,6 +19,8 @@ pub(super) struct Recorder {
     /// The events, shared with the thread that reports a hang.
     log: Arc<Mutex<Log>>,
     options: RecorderOptions,
+    /// The size of the process beyond which it records no further points.
+    max_memory: u64,
     /// Whether a write was short, so that the next one finds no space.
     is_full: bool,
     /// Whether a call has had a fault.
@@ -45,10 +47,13 @@ pub(super) struct RecorderOptions {
 
 /// The events of an incarnation so far.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Log {
     pub(super) stages: Vec<Stage>,
     pub(super) calls: Vec<LoggedCall>,
     pub(super) points: Vec<Point>,
+    /// Whether the later points are missing for lack of memory.
+    pub(super) is_out_of_memory: bool,
     pub(super) chances: Vec<Chance>,
     pub(super) has_slow_call: bool,
     pub(super) has_read_process_id: bool,
@@ -88,7 +93,7 @@ pub(super) struct Point {
     /// Number of calls before it.
     pub(super) calls: usize,
     pub(super) place: Place,
-    pub(super) disk: Disk,
+    pub(super) disk: Snapshot,
     pub(super) clock_ms: u64,
 }
 
@@ -103,8 +108,8 @@ pub(super) enum Place {
 }
 
 impl Recorder {
-    pub(super) fn new(log: Arc<Mutex<Log>>, options: RecorderOptions) -> Self {
-        Self { log, options, is_full: false, has_failed: false, is_in_background: false, pause: None }
+    pub(super) fn new(log: Arc<Mutex<Log>>, options: RecorderOptions, max_memory: u64) -> Self {
+        Self { log, options, max_memory, is_full: false, has_failed: false, is_in_background: false, pause: None }
     }
 
     /// Returns the number of calls so far.
@@ -140,12 +145,17 @@ impl Recorder {
             return;
         }
         let mut log = lock(&self.log);
-        if let Some(stage) = log.stages.len().checked_sub(1) {
+        if (log.points.len() + 1).is_multiple_of(POINTS_PER_MEASUREMENT) && !log.is_out_of_memory {
+            log.is_out_of_memory = proofmark_hooks::outside(memory::resident) > self.max_memory;
+        }
+        if let Some(stage) = log.stages.len().checked_sub(1)
+            && !log.is_out_of_memory
+        {
             if self.options.announced_point == Some(log.points.len()) {
                 output::announce_crash();
             }
             let calls = log.calls.len();
-            log.points.push(Point { stage, calls, place, disk: disk.fork(), clock_ms });
+            log.points.push(Point { stage, calls, place, disk: disk.snapshot(), clock_ms });
         }
     }
 
@@ -264,3 +274,5 @@ pub(super) fn only_reads(call: &Call) -> bool {
 pub(super) const FIRST_ACTION: usize = 2;
 /// An action and its comparison.
 pub(super) const STAGES_OF_STEP: usize = 2;
+/// Number of points after which the size of the process is measured again.
+const POINTS_PER_MEASUREMENT: usize = 16;

@@ -23,13 +23,12 @@ impl Search<'_> {
             return self.try_point(run, point, Effort::NONE, Next::Retry).map(drop);
         }
 
-        let disk = &run.log.points[point].disk;
         let has_returned = run.log.points[point].stage > stage;
-        if !self.options.faults.includes(FaultKind::Kill) || has_returned || disk.is_synced() {
+        if !self.options.faults.includes(FaultKind::Kill) || has_returned {
             return Ok(());
         }
-        let space = Arc::new(disk.crash_states());
-        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state: None, next: Next::RetryChange })
+        let kill = Crash { state: None, ..Crash::lossless(run, point, Next::RetryChange) };
+        if kill.disk.is_synced() { Ok(()) } else { self.try_crash(&kill) }
     }
 
     /// Performs an action right after a recovery. One that changes nothing is also performed after further steps, which

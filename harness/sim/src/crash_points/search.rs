@@ -8,6 +8,7 @@ use super::causes::{cause_of_error, causes, lossless_causes};
 use super::failure::{Crash, Depth, Failure, Next};
 use super::groups::Filter;
 use super::host::{Boot, Hosts, Recording, Trial};
+use super::limits::out_of_memory;
 use super::overtaking::LATER_STAGES;
 use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions};
 use super::retries::action_to_retry;
@@ -16,7 +17,7 @@ use super::timers::stages_before_pauses;
 use super::{Coverage, Options};
 use crate::util::hash;
 use proofmark_check::AnyState;
-use proofmark_check::internal::debug_line;
+use proofmark_check::internal::{MemoryLimit, debug_line};
 use proofmark_child::internal::lock;
 use proofmark_engine::internal::link::{Incarnation, Path, RecoveringLink, Stage, Start};
 use proofmark_scenario::search::find_first;
@@ -31,6 +32,7 @@ pub(super) struct Search<'a> {
     pub(super) hosts: Arc<Hosts>,
     pub(super) options: &'a Options,
     pub(super) deadline: Option<Instant>,
+    pub(super) memory_limit: Option<MemoryLimit>,
     pub(super) pass: Pass,
     /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
     pub(super) samples_each_point: bool,
@@ -94,8 +96,8 @@ pub(super) struct Tally {
 pub(super) enum Stop {
     Failed(Failure),
     Timeout,
-    /// The code has made a call that cannot be simulated.
-    Escape(String),
+    /// The code has made a call that cannot be simulated, or the memory is used up. The text says so.
+    Incomplete(String),
 }
 
 impl Search<'_> {
@@ -194,9 +196,7 @@ impl Search<'_> {
 
     /// Tries a crash that loses nothing.
     fn restart(&self, run: &Arc<Recording>, point: usize, next: Next) -> Result<(), Stop> {
-        let space = Arc::new(run.log.points[point].disk.crash_states());
-        let state = Some(space.nothing_lost());
-        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state, next })
+        self.try_crash(&Crash::lossless(run, point, next))
     }
 
     /// Ends the code at an idle point, once by a crash and once by its drop, and lets the next incarnation work.
@@ -267,13 +267,11 @@ impl Search<'_> {
         effort: Effort,
         next: Next,
     ) -> Result<bool, Stop> {
-        let disk = &recording.log.points[point].disk;
-        let space = Arc::new(disk.crash_states());
-        let try_state = |state, next| {
-            self.try_crash(&Crash { recording: Arc::clone(recording), point, space: Arc::clone(&space), state, next })
-        };
+        let lossless = Crash::lossless(recording, point, next);
+        let Crash { disk, space, .. } = &lossless;
+        let try_state = |state, next| self.try_crash(&lossless.with(state, next));
 
-        try_state(Some(space.nothing_lost()), next)?;
+        self.try_crash(&lossless)?;
         if disk.is_synced() {
             return Ok(true);
         }
@@ -281,8 +279,8 @@ impl Search<'_> {
 
         let mut is_complete = true;
         if self.options.faults.includes(FaultKind::TornWrite) {
-            let mut rng = Rng::of(recording.trial.incarnation.seed, &[hash(disk.fingerprint())]);
-            let selection = effort.select(&space, &mut rng);
+            let rng = Rng::of(recording.trial.incarnation.seed, &[hash(disk.fingerprint())]);
+            let selection = effort.select(space, rng);
             for state in selection.states {
                 try_state(Some(state), next.brief())?;
             }
@@ -300,13 +298,15 @@ impl Search<'_> {
 
     /// Opens the code after a crash and tests it, unless that has passed before.
     pub(super) fn try_crash(&self, crash: &Crash) -> Result<(), Stop> {
+        // On a large disk, even the states that have passed take long to recognise.
+        self.check_deadline()?;
         let Some(allowed) = allowed(&crash.recording, crash.point) else {
             lock(&self.tally).undecided_passes.insert(self.pass);
             return Ok(());
         };
         let point = crash.point();
-        let after = |state| point.disk.after_crash(&crash.space, state);
-        let disk = crash.state.as_ref().map_or_else(|| point.disk.fork(), after);
+        let after = |state| crash.disk.after_crash(&crash.space, state);
+        let disk = crash.state.as_ref().map_or_else(|| crash.disk.fork(), after);
         let durable = if crash.state.is_none() { Some(after(&crash.space.all_lost()).fingerprint()) } else { None };
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
@@ -419,7 +419,7 @@ impl Search<'_> {
     pub(super) fn point_that_shows_loss(&self, run: &Recording) -> Result<Option<usize>, Stop> {
         let idle: Vec<_> =
             (0..run.log.points.len()).filter(|&point| run.log.points[point].place == Place::Idle).collect();
-        let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk.fork())) else {
+        let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk.restore())) else {
             return Ok(None);
         };
 
@@ -440,13 +440,15 @@ impl Search<'_> {
 
     /// Runs a trial, which must pass.
     pub(super) fn record(&self, trial: &Trial) -> Result<Arc<Recording>, Stop> {
-        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-            return Err(Stop::Timeout);
-        }
+        self.check_deadline()?;
+        let max_memory = self.check_memory()?;
 
-        let recording = Arc::new(self.hosts.record(&self.link, trial));
+        let recording = Arc::new(self.hosts.record_within(max_memory, &self.link, trial));
         if let Some(escape) = self.hosts.escape.get() {
-            return Err(Stop::Escape(escape.clone()));
+            return Err(Stop::Incomplete(escape.clone()));
+        }
+        if recording.log.is_out_of_memory {
+            return Err(out_of_memory(max_memory));
         }
         if recording.ended.symptom.is_some() {
             return Err(Stop::Failed(Failure::new(recording)));

@@ -1,7 +1,7 @@
 //! Shrinks a failure: first its actions, and then what each crash loses.
 
 use super::causes::{cause_of_error, causes};
-use super::failure::{Crash, Failure};
+use super::failure::Failure;
 use super::recorder::FIRST_ACTION;
 use super::search::{Pass, Search, Stop};
 use proofmark_check::shrink::{self, Attempt, Schedule};
@@ -92,7 +92,7 @@ impl Shrunk {
                     Attempt::Fails(self.failure.path().actions)
                 }
                 Ok(()) | Err(Stop::Failed(_)) => Attempt::Passes,
-                Err(Stop::Timeout | Stop::Escape(_)) => Attempt::Stop,
+                Err(Stop::Timeout | Stop::Incomplete(_)) => Attempt::Stop,
             }
         })
     }
@@ -128,13 +128,13 @@ impl Shrunk {
         }
 
         for smaller in crash.space.smaller(state) {
-            match search.try_crash(&Crash { state: Some(smaller), ..crash.clone() }) {
+            match search.try_crash(&crash.with(Some(smaller), crash.next)) {
                 Err(Stop::Failed(failure)) if self.is_like(&failure) => {
                     self.failure = failure;
                     return true;
                 }
                 Ok(()) | Err(Stop::Failed(_)) => {}
-                Err(Stop::Timeout | Stop::Escape(_)) => break,
+                Err(Stop::Timeout | Stop::Incomplete(_)) => break,
             }
         }
         false

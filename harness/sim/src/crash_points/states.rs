@@ -2,6 +2,7 @@
 
 use proofmark_disk::{CrashStates, State};
 use proofmark_scenario::Rng;
+use std::iter;
 
 /// The number and the kinds of states that a crash point gets.
 #[derive(Clone, Copy)]
@@ -15,8 +16,9 @@ pub(super) struct Effort {
 }
 
 /// The states that lose a part of the unsynced changes, the simplest first. Some may be equal.
-pub(super) struct Selection {
-    pub(super) states: Vec<State>,
+pub(super) struct Selection<'a> {
+    /// Their number and their size both grow with the unsynced changes, so each is made only when it is due.
+    pub(super) states: Box<dyn Iterator<Item = State> + 'a>,
     pub(super) is_complete: bool,
 }
 
@@ -24,18 +26,14 @@ impl Effort {
     /// No state that loses only a part.
     pub(super) const NONE: Self = Self { limit: 0, has_single_losses: false, sample: 0 };
 
-    pub(super) fn select(self, space: &CrashStates, rng: &mut Rng) -> Selection {
+    pub(super) fn select(self, space: &CrashStates, mut rng: Rng) -> Selection<'_> {
         if let Some(states) = space.every(self.limit) {
-            return Selection { states, is_complete: true };
+            return Selection { states: Box::new(states.into_iter()), is_complete: true };
         }
 
-        let mut states = Vec::new();
-        if self.has_single_losses {
-            states.extend(space.single_losses());
-        }
-        let end = states.len().saturating_add(self.sample);
-        states.extend(space.tears().take(self.sample / 4 * 3));
-        states.resize_with(end, || space.random(&mut |end| rng.below(end)));
-        Selection { states, is_complete: false }
+        let single_losses = if self.has_single_losses { Some(space.single_losses()) } else { None };
+        let random = iter::repeat_with(move || space.random(&mut |end| rng.below(end)));
+        let sample = space.tears().take(self.sample / 4 * 3).chain(random).take(self.sample);
+        Selection { states: Box::new(single_losses.into_iter().flatten().chain(sample)), is_complete: false }
     }
 }

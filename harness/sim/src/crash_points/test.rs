@@ -9,6 +9,7 @@ use super::search::{Pass, Search, Stop};
 use super::{Coverage, Options, process_ids};
 use crate::campaign::gaps::{of_discarded_writes, of_machine};
 use crate::campaign::statics;
+use proofmark_check::internal::MemoryLimit;
 use proofmark_check::text::{count, duration, plural};
 use proofmark_child::internal::lock;
 use proofmark_child::internal::progress::Pace;
@@ -16,6 +17,7 @@ use proofmark_engine::internal::environment::{Environment, Pin};
 use proofmark_engine::internal::gaps::Gap;
 use proofmark_engine::internal::link::test::{self, GivenPin};
 use proofmark_engine::internal::link::{Link, Outcome, Path, RecoveringLink, Recovery, Rule, Verdict};
+use proofmark_engine::internal::pool;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::FaultKind;
@@ -77,6 +79,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             hosts,
             options,
             deadline,
+            memory_limit: Some(pool::memory_limit(MemoryLimit::new(options.max_memory))),
             pass: Pass::Crashes,
             samples_each_point: false,
             is_hurried: false,
@@ -196,7 +199,7 @@ impl Test<'_> {
         match ended {
             Ok(()) => {}
             Err(Stop::Failed(failure)) => return Err(self.report(failure)),
-            Err(Stop::Escape(escape)) => return Err(format!("is incomplete: {escape}")),
+            Err(Stop::Incomplete(reason)) => return Err(format!("is incomplete: {reason}")),
             Err(Stop::Timeout) => gaps.extend(self.judge_timeout(&mut coverage)?),
         }
 

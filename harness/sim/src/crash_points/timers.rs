@@ -88,8 +88,8 @@ impl Search<'_> {
             let is_repeated = index > 0 && {
                 let previous = &points[index - 1];
                 previous.stage == point.stage
-                    && previous.disk.is_synced()
                     && previous.disk.stamp() == point.disk.stamp()
+                    && previous.disk.restore().is_synced()
             };
             if point.place != Place::BeforeReturn && !is_repeated {
                 self.try_point(&paused, index, self.few_tears(), Next::Compare)?;

@@ -14,6 +14,7 @@ mod reference;
 mod repeating;
 mod report;
 mod schedule;
+mod sizes;
 mod stored;
 mod stores;
 mod threads;

@@ -1,5 +1,6 @@
 //! The bytes of a file, in pages that the copies of a disk share until one of them writes.
 
+use super::disk::SharedMap;
 use crate::util::hash;
 use proofmark_disk::PAGE;
 use std::collections::BTreeMap;
@@ -10,8 +11,8 @@ use std::sync::{Arc, OnceLock};
 #[derive(Clone, Default)]
 pub(super) struct Contents {
     length: u64,
-    /// The groups by their index. With two levels, a write after a fork copies few pointers even in a large file.
-    groups: Arc<BTreeMap<u64, Arc<Group>>>,
+    /// The groups by their index. Each keeps its hash, so the fingerprint of a large file takes few steps.
+    groups: SharedMap<u64, Arc<Group>>,
 }
 
 /// Up to [`GROUP_PAGES`] adjacent pages.
@@ -80,8 +81,10 @@ impl Contents {
     pub(super) fn resize(&mut self, length: u64) {
         if length < self.length {
             let last = length / PAGE;
-            let groups = Arc::make_mut(&mut self.groups);
-            groups.retain(|&index, _| index <= last / GROUP_PAGES);
+            let beyond: Vec<_> = self.groups.range(last / GROUP_PAGES + 1..).map(|(&index, _)| index).collect();
+            for index in beyond {
+                self.groups.remove_cow(&index);
+            }
             let pages = &mut self.group_mut(last).pages;
             pages.retain(|&index, _| index * PAGE < length);
             if pages.contains_key(&last) {
@@ -120,7 +123,7 @@ impl Contents {
 
     /// Returns a hash of the length and the bytes. A hole equals written zeros.
     pub(super) fn fingerprint(&self) -> u64 {
-        hash((self.length, self.groups.values().fold(0, |all, group| all ^ group.fingerprint())))
+        hash((self.length, self.groups.into_iter().fold(0, |all, (_, group)| all ^ group.fingerprint())))
     }
 
     /// Returns the pages that a range touches, with their indices.
@@ -132,7 +135,7 @@ impl Contents {
     }
 
     fn group_mut(&mut self, page: u64) -> &mut Group {
-        let group = Arc::make_mut(Arc::make_mut(&mut self.groups).entry(page / GROUP_PAGES).or_default());
+        let group = Arc::make_mut(self.groups.get_or_default_cow(page / GROUP_PAGES));
         group.hash.take();
         group
     }

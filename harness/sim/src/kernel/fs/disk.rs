@@ -5,10 +5,13 @@
 
 mod crash;
 mod mirrors;
+mod model;
 mod names;
 mod unwritten;
 
 pub(crate) use crash::Loss;
+#[cfg(feature = "crash-points")]
+pub(crate) use crash::Snapshot;
 
 use super::blocking::Open;
 use super::call::SyncScope;
@@ -16,6 +19,7 @@ use super::contents::Contents;
 use super::real::Underlay;
 use crate::kernel::clock;
 use mirrors::{Mirror, Store};
+use model::Model;
 use proofmark_disk::{Before, Durability, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -28,14 +32,14 @@ use std::time::Duration;
 use unwritten::Unwritten;
 
 pub(crate) struct Disk {
-    model: proofmark_disk::Disk,
-    entries: Arc<BTreeMap<Name, Inode>>,
+    model: Model,
+    entries: SharedMap<Name, Inode>,
     /// The files and directories by their numbers, except the root.
-    nodes: BTreeMap<u64, Node>,
+    nodes: SharedMap<u64, Node>,
     /// The highest number so far. No number is used twice.
     last_number: u64,
     /// The nodes that have neither a name nor a handle. They are kept while a crash could give them a name again.
-    removed: BTreeSet<u64>,
+    removed: SharedMap<u64, ()>,
     /// The space that has become free since [`take_freed_bytes`](Self::take_freed_bytes).
     freed_bytes: u64,
     /// The handles whose closing has not been recorded, each with the number of its node.
@@ -86,14 +90,17 @@ struct Node {
 /// The number of a directory, and a name in it.
 pub(super) type Name = (u64, OsString);
 
+/// An ordered map whose clones share all but the changed entries and their few neighbours.
+pub(super) type SharedMap<K, V> = immutable_chunkmap::map::Map<K, V, 8>;
+
 impl Disk {
     pub(crate) fn new(settings: Settings) -> Self {
         Self {
-            model: proofmark_disk::Disk::new(settings),
-            entries: Arc::default(),
-            nodes: BTreeMap::new(),
+            model: Model::new(proofmark_disk::Disk::new(settings)),
+            entries: SharedMap::new(),
+            nodes: SharedMap::new(),
             last_number: ROOT.number,
-            removed: BTreeSet::new(),
+            removed: SharedMap::new(),
             freed_bytes: 0,
             handles: Vec::new(),
             locks: Vec::new(),
@@ -137,7 +144,7 @@ impl Disk {
     }
 
     pub(crate) fn set_mode(&mut self, number: u64, mode: u32) {
-        if let Some(node) = self.nodes.get_mut(&number) {
+        if let Some(node) = self.nodes.get_mut_cow(&number) {
             node.mode = Some(mode & PERMISSION_BITS);
         }
     }
@@ -149,30 +156,35 @@ impl Disk {
     pub(super) fn write(&mut self, file: u64, offset: u64, bytes: &[u8], is_direct: bool) -> io::Result<()> {
         let range = offset..offset + bytes.len() as u64;
         let contents = self.contents_mut(file)?;
-        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
+        let length = contents.len();
+        let old = contents.stored(range.clone());
         contents.write(offset, bytes);
         self.mark_dirty(file, &range);
         self.mark_modified(file);
         self.update_mirror(file, range.clone())?;
-        if is_direct {
-            self.model.write_direct(file, range, before);
-        } else {
-            self.model.write(file, range, before);
-        }
+        self.model.edit(move |model| {
+            let before = Before { length, bytes: &old };
+            if is_direct {
+                model.write_direct(file, range.clone(), before)
+            } else {
+                model.write(file, range.clone(), before)
+            }
+        });
         Ok(())
     }
 
     pub(super) fn resize(&mut self, file: u64, length: u64) -> io::Result<()> {
         let contents = self.contents_mut(file)?;
-        let before = Before { length: contents.len(), bytes: &contents.stored(length..u64::MAX) };
+        let old_length = contents.len();
+        let old = contents.stored(length..u64::MAX);
         let space = contents.space_from(length);
         contents.resize(length);
         self.freed_bytes += space - contents.space_from(length);
-        if length < before.length {
+        if length < old_length {
             self.mark_dirty(file, &(length..u64::MAX));
         }
         self.mark_modified(file);
-        self.model.resize(file, length, before);
+        self.model.edit(move |model| model.resize(file, length, Before { length: old_length, bytes: &old }));
         self.update_mirror(file, 0..0)
     }
 
@@ -184,42 +196,46 @@ impl Disk {
         contents.resize(length.max(end));
         contents.reserve(range);
         self.mark_modified(file);
-        self.model.allocate(file, end, length);
+        self.model.edit(move |model| model.allocate(file, end, length));
         self.update_mirror(file, 0..0)
     }
 
     /// Clears a range. Its space stays in use.
     pub(super) fn punch_hole(&mut self, file: u64, range: Range<u64>) -> io::Result<()> {
         let contents = self.contents_mut(file)?;
-        let before = Before { length: contents.len(), bytes: &contents.stored(range.clone()) };
-        contents.write(range.start, &vec![0; before.bytes.len()]);
+        let length = contents.len();
+        let old = contents.stored(range.clone());
+        contents.write(range.start, &vec![0; old.len()]);
         self.mark_dirty(file, &range);
         self.mark_modified(file);
-        self.model.punch(file, range.clone(), before);
+        let hole = range.clone();
+        self.model.edit(move |model| model.punch(file, hole.clone(), Before { length, bytes: &old }));
         self.update_mirror(file, range)
     }
 
     /// Records a change of the mode, the owner or the times.
     pub(crate) fn touch(&mut self, inode: Inode) {
-        self.model.touch(inode.number);
+        self.model.edit(move |model| model.touch(inode.number));
     }
 
     /// Records a sync that began after the change with the stamp `last`.
     pub(super) fn sync(&mut self, number: u64, scope: &SyncScope, last: Stamp) {
         let is_directory = self.contents(number).is_err();
-        match scope {
-            SyncScope::Disk => self.model.sync_all(last),
-            _ if is_directory && self.syncs_origins => self.model.sync_directory_and_origin(number, last),
-            _ if is_directory => self.model.sync_directory(number, last),
-            SyncScope::File => self.model.fsync(number, last),
-            SyncScope::Data => self.model.fdatasync(number, last),
+        let syncs_origins = self.syncs_origins;
+        let scope = scope.clone();
+        self.model.edit(move |model| match &scope {
+            SyncScope::Disk => model.sync_all(last),
+            _ if is_directory && syncs_origins => model.sync_directory_and_origin(number, last),
+            _ if is_directory => model.sync_directory(number, last),
+            SyncScope::File => model.fsync(number, last),
+            SyncScope::Data => model.fdatasync(number, last),
             SyncScope::Range { range, with_inode } => {
-                self.model.sync_range(number, range.clone(), last);
+                model.sync_range(number, range.clone(), last);
                 if *with_inode {
-                    self.model.sync_inode(number, last);
+                    model.sync_inode(number, last);
                 }
             }
-        }
+        });
         self.drop_removed();
     }
 
@@ -242,10 +258,11 @@ impl Disk {
 
     /// Undoes the unsynced writes to a file up to a stamp, and returns whether there were any.
     pub(super) fn discard(&mut self, file: u64, last: Stamp) -> bool {
-        let Some(Node { contents: Some(contents), discards, unwritten, .. }) = self.nodes.get_mut(&file) else {
+        let Some(Node { contents: Some(contents), discards, unwritten, .. }) = self.nodes.get_mut_cow(&file) else {
             return false;
         };
-        let Some(patches) = self.model.discard(file, last, contents.len()) else { return false };
+        let length = contents.len();
+        let Some(patches) = self.model.edit(move |model| model.discard(file, last, length)) else { return false };
         for patch in patches {
             unwritten.add(patch);
         }
@@ -270,7 +287,7 @@ impl Disk {
     /// Tells the model what has happened since the previous call: files were closed, and time has passed.
     pub(crate) fn advance(&mut self, now_ms: u64) {
         self.record_closes();
-        self.model.advance(Duration::from_millis(now_ms));
+        self.model.edit(move |model| model.advance(Duration::from_millis(now_ms)));
     }
 
     pub(super) fn take_freed_bytes(&mut self) -> u64 {
@@ -282,20 +299,20 @@ impl Disk {
     }
 
     fn mark_dirty(&mut self, file: u64, range: &Range<u64>) {
-        if let Some(node) = self.nodes.get_mut(&file) {
+        if let Some(node) = self.nodes.get_mut_cow(&file) {
             node.unwritten.mark_dirty(range);
         }
     }
 
     fn mark_modified(&mut self, number: u64) {
-        if let Some(node) = self.nodes.get_mut(&number) {
+        if let Some(node) = self.nodes.get_mut_cow(&number) {
             node.modified = self.wall_time;
         }
     }
 
     fn contents_mut(&mut self, file: u64) -> io::Result<&mut Contents> {
         self.underlay.only_read.remove(&file);
-        Ok(self.nodes.get_mut(&file).and_then(|node| node.contents.as_mut()).ok_or(ErrorKind::IsADirectory)?)
+        Ok(self.nodes.get_mut_cow(&file).and_then(|node| node.contents.as_mut()).ok_or(ErrorKind::IsADirectory)?)
     }
 
     /// Records the handles that were dropped. They cannot do so themselves, since the world may be in use then.
@@ -306,7 +323,7 @@ impl Disk {
                 self.drop_mirror(number);
             }
             if let Ok(length) = self.contents(number).map(Contents::len) {
-                self.model.close(number, length);
+                self.model.edit(move |model| model.close(number, length));
             }
             self.release_if_unused(number);
         }
@@ -316,7 +333,7 @@ impl Disk {
     fn release_if_unused(&mut self, number: u64) {
         if let Some(Node { links: 0, contents, .. }) = self.nodes.get(&number)
             && self.handles.iter().all(|(_, open)| *open != number)
-            && self.removed.insert(number)
+            && self.removed.insert_cow(number, ()).is_none()
         {
             self.freed_bytes += contents.as_ref().map_or(0, |contents| contents.space_from(0));
         }
@@ -324,15 +341,16 @@ impl Disk {
 
     /// Frees the memory of the removed nodes that no crash can bring back.
     fn drop_removed(&mut self) {
-        if self.removed.is_empty() || self.model.unsynced_names().len() > MAX_SCANNED_NAMES {
+        if self.removed.len() == 0 || self.model.unsynced_names().len() > MAX_SCANNED_NAMES {
             return;
         }
         let unsynced = self.model.unsynced_names();
         let needed: BTreeSet<_> = unsynced.filter_map(|(_, change)| names::unlinked_by(change)).collect();
-        for number in &self.removed - &needed {
-            self.removed.remove(&number);
-            self.nodes.remove(&number);
-            self.model.forget(number);
+        let removed = self.removed.into_iter().map(|(&number, ())| number);
+        for number in removed.filter(|number| !needed.contains(number)).collect::<Vec<_>>() {
+            self.removed.remove_cow(&number);
+            self.nodes.remove_cow(&number);
+            self.model.edit(move |model| model.forget(number));
         }
     }
 }

@@ -2,7 +2,8 @@
 
 #![cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points compare disks"))]
 
-use super::{Disk, Inode, ROOT};
+use super::model::{self, Model};
+use super::{Disk, Inode, Node, ROOT, SharedMap};
 use crate::kernel::fs::call::SyncScope;
 use crate::kernel::fs::contents::Contents;
 use proofmark_disk::{CrashStates, Lost, Name, NameChange, Stamp, State};
@@ -11,7 +12,6 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// A change that a crash has undone, wholly or in part.
 #[derive(Clone, Debug)]
@@ -31,12 +31,43 @@ pub(crate) struct Loss {
     pub(crate) is_whole: bool,
 }
 
+/// A disk at one moment. It shares most of its memory with the other snapshots of that disk.
+pub(crate) struct Snapshot {
+    /// The names and the contents, with an empty model.
+    files: Disk,
+    model: model::Snapshot,
+    stamp: Stamp,
+}
+
+impl Snapshot {
+    /// Returns the disk as [`Disk::fork`] would have returned it.
+    pub(crate) fn restore(&self) -> Disk {
+        self.files.fork_with(self.model.restore())
+    }
+
+    /// Returns the stamp of the latest change.
+    pub(crate) fn stamp(&self) -> Stamp {
+        self.stamp
+    }
+}
+
 impl Disk {
     /// Returns an independent copy with the same unsynced changes, but without locks and open files.
     pub(crate) fn fork(&self) -> Self {
+        self.fork_with(Model::new(self.model.clone()))
+    }
+
+    /// Records the closed files, and returns a snapshot.
+    pub(crate) fn snapshot(&mut self) -> Snapshot {
+        self.record_closes();
+        let empty = Model::new(proofmark_disk::Disk::new(self.model.settings()));
+        Snapshot { files: self.fork_with(empty), model: self.model.snapshot(), stamp: self.stamp() }
+    }
+
+    fn fork_with(&self, model: Model) -> Self {
         let mut fork = Self {
-            model: self.model.clone(),
-            entries: Arc::clone(&self.entries),
+            model,
+            entries: self.entries.clone(),
             nodes: self.nodes.clone(),
             last_number: self.last_number,
             removed: self.removed.clone(),
@@ -52,7 +83,7 @@ impl Disk {
             wall_time: self.wall_time,
         };
         fork.record_closes();
-        fork.handles.clear();
+        fork.handles = Vec::new();
         fork
     }
 
@@ -72,7 +103,7 @@ impl Disk {
 
     /// Returns whether data that a failed sync has discarded is still in the cache.
     pub(crate) fn has_unwritten_pages(&self) -> bool {
-        self.nodes.values().any(|node| !node.unwritten.is_empty())
+        self.nodes.into_iter().any(|(_, node)| !node.unwritten.is_empty())
     }
 
     pub(crate) fn sync_everything(&mut self) {
@@ -88,7 +119,7 @@ impl Disk {
         states.random_prefix_of_each_write(&mut |end| rng.below(end), |lost_names| {
             let mut disk = self.fork();
             disk.undo_names(lost_names);
-            disk.entries.values().map(|inode| inode.number).collect()
+            disk.entries.into_iter().map(|(_, inode)| inode.number).collect()
         })
     }
 
@@ -112,15 +143,17 @@ impl Disk {
             }
         }
 
-        for node in self.nodes.values_mut() {
-            if let Some(contents) = &mut node.contents {
-                node.unwritten.evict(contents);
+        // The other nodes stay shared with the copies of this disk.
+        let affected = self.nodes.into_iter().filter(|(_, node)| node.links == 0 || !node.unwritten.is_empty());
+        for number in affected.map(|(&number, _)| number).collect::<Vec<_>>() {
+            match self.nodes.get_mut_cow(&number) {
+                Some(Node { links: 1.., contents: Some(contents), unwritten, .. }) => unwritten.evict(contents),
+                _ => _ = self.nodes.remove_cow(&number),
             }
         }
 
-        self.model = proofmark_disk::Disk::new(self.model.settings());
-        self.nodes.retain(|_, node| node.links > 0);
-        self.removed.clear();
+        self.model = Model::new(proofmark_disk::Disk::new(self.model.settings()));
+        self.removed = SharedMap::new();
         self.synchronous_writes.clear();
     }
 
@@ -214,6 +247,8 @@ const SHOWN_RANGES: usize = 3;
 mod tests {
     use super::Disk;
     use crate::kernel::fs::call::SyncScope;
+    use proofmark_disk::{Durability, Settings};
+    use proofmark_scenario::Rng;
     use std::path::Path;
 
     /// Returns a disk with these unsynced files.
@@ -237,6 +272,43 @@ mod tests {
         let link = linked.prepare_link(Path::new("a"), Path::new("b")).unwrap();
         linked.change_name(link);
         assert_ne!(linked.fingerprint(), copied.fingerprint());
+    }
+
+    #[test]
+    fn each_snapshot_restores_the_disk_of_its_moment() {
+        for durability in [Durability::Strict, Durability::Ext4] {
+            let mut rng = Rng::of(0, &[]);
+            let mut disk = Disk::new(Settings { durability, atomic_sectors: false });
+            let mut copies = Vec::new();
+            for step in 0..300 {
+                change_randomly(&mut disk, &mut rng);
+                disk.advance(step * 20);
+                copies.push((disk.snapshot(), disk.fork()));
+            }
+
+            for (snapshot, fork) in copies {
+                let restored = snapshot.restore();
+                assert_eq!(format!("{:?}", *restored.model), format!("{:?}", *fork.model));
+                assert_eq!((snapshot.stamp(), restored.fingerprint()), (fork.stamp(), fork.fingerprint()));
+            }
+        }
+    }
+
+    fn change_randomly(disk: &mut Disk, rng: &mut Rng) {
+        let name = rng.below(40).to_string();
+        let path = Path::new(&name);
+        let Ok(file) = disk.find(path).map(|inode| inode.number) else {
+            let creation = disk.prepare_creation(path, false).unwrap();
+            return disk.change_name(creation);
+        };
+        match rng.below(12) {
+            0 => disk.change_name(disk.prepare_removal(path, false).unwrap()),
+            1 => disk.sync(file, &SyncScope::Data, disk.stamp()),
+            2 => _ = disk.discard(file, disk.stamp()),
+            3 => disk.resize(file, rng.below(20)).unwrap(),
+            4 => disk.punch_hole(file, 2..5).unwrap(),
+            _ => disk.write(file, rng.below(20), name.as_bytes(), false).unwrap(),
+        }
     }
 
     #[test]

@@ -49,7 +49,7 @@ impl Disk {
         if self.find(&node.path).is_ok_and(|found| found.number == number) {
             return Some(node.path.to_path_buf());
         }
-        let ((parent, name), _) = self.entries.iter().find(|(_, inode)| inode.number == number)?;
+        let ((parent, name), _) = self.entries.into_iter().find(|(_, inode)| inode.number == number)?;
         Some(self.path_of(*parent)?.join(name))
     }
 
@@ -105,7 +105,7 @@ impl Disk {
         if let Some(number) = unlinked_by(&change) {
             self.release_if_unused(number);
         }
-        self.model.change_name(change);
+        self.model.edit(move |model| model.change_name(change.clone()));
     }
 
     pub(super) fn undo(&mut self, change: &NameChange) {
@@ -127,14 +127,14 @@ impl Disk {
 
     /// Sets or removes an entry without telling the model. A new inode gets an empty node.
     pub(crate) fn set_entry(&mut self, name: Name, inode: Option<Inode>) {
-        let former = Arc::make_mut(&mut self.entries).remove(&name);
-        if let Some(node) = former.and_then(|former| self.nodes.get_mut(&former.number)) {
+        let former = self.entries.remove_cow(&name);
+        if let Some(node) = former.and_then(|former| self.nodes.get_mut_cow(&former.number)) {
             node.links -= 1;
         }
         let Some(inode) = inode else { return };
 
         let path: Arc<Path> = self.latest_path(name.0).join(&name.1).into();
-        let node = self.nodes.entry(inode.number).or_insert_with(|| {
+        let node = self.nodes.get_or_insert_cow(inode.number, || {
             let contents = if inode.is_directory { None } else { Some(Contents::default()) };
             Node {
                 contents,
@@ -149,7 +149,7 @@ impl Disk {
         });
         node.links += 1;
         node.path = path;
-        Arc::make_mut(&mut self.entries).insert(name, inode);
+        self.entries.insert_cow(name, inode);
     }
 
     /// Like [`path_of`](Self::path_of), but returns the former path of what has been removed.
