@@ -102,6 +102,7 @@ mod test;
 mod timers;
 
 pub use coverage::Coverage;
+pub use faults::Fault;
 
 /// Items for our own crates.
 #[doc(hidden)]
@@ -117,7 +118,6 @@ use faults::{Faults, KINDS};
 use proofmark_disk::Durability;
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};
-use proofmark_scenario::FaultKind;
 use proofmark_vocabulary::Checkable;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -410,12 +410,15 @@ impl<M, C> CrashTest<M, C> {
     /// | `WallClockJump` | The wall clock is never set back. |
     /// | `PauseClient` | No time passes between two actions. |
     ///
+    /// A [`Fault`] excludes only a part of a kind, such as a failed `stat`. Calls of this method add up.
+    ///
     /// # Panics
     /// For any other kind.
     #[track_caller]
-    pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
-        for excluded in kinds {
-            assert!(KINDS.contains(&excluded), "a crash-point test can exclude only {KINDS:?}, not {excluded:?}");
+    pub fn without(mut self, faults: impl IntoIterator<Item = impl Into<Fault>>) -> Self {
+        for excluded in faults.into_iter().map(Into::<Fault>::into) {
+            let kind = excluded.kind();
+            assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
             self.options.faults.excluded.push(excluded);
         }
         self

@@ -1,6 +1,7 @@
 //! Says what would have prevented a failure, and which setting applies if the code does not promise to survive it.
 
-use super::failure::{Crash, Failure, Next};
+use super::failure::{Crash, Failure};
+use super::faults::Fault;
 use super::host::{DOWNTIME_MS, Recording};
 use super::recorder::{FIRST_ACTION, Place, RecorderOptions};
 use super::report::{Numbers, stage_name};
@@ -115,9 +116,7 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         lines.push("If the code or the test may rely on a fast disk, add `without([FaultKind::SlowDisk])`.");
     }
 
-    if failure.crashes.iter().any(|crash| crash.next == Next::RetryChange) {
-        lines.push("If a retry may rely on the unsynced data of a killed process, add `without([FaultKind::Kill])`.");
-    }
+    lines.extend(failure.parts_of_faults().into_iter().filter_map(exclusion));
     if failure.has_pause() {
         lines.push(
             "If the model does not allow for expiry or other timed work, add `without([FaultKind::PauseClient])`.",
@@ -149,6 +148,23 @@ fn settings(search: &Search<'_>, failure: &Failure) -> Vec<&'static str> {
         }
     }
     lines
+}
+
+/// Returns the advice that excludes only a part of a kind of fault.
+fn exclusion(part: Fault) -> Option<&'static str> {
+    Some(match part {
+        Fault::Kind(_) => return None,
+        Fault::FailingStat => "If the code may assume that `stat` never fails, add `without([Fault::FailingStat])`.",
+        Fault::FailingListing => {
+            "If the code may assume that no listing fails, add `without([Fault::FailingListing])`."
+        }
+        Fault::SecondFailedCall => {
+            "If the code may assume that only one call fails, add `without([Fault::SecondFailedCall])`."
+        }
+        Fault::RetryAfterKill => {
+            "If a retry may rely on the unsynced data of a killed process, add `without([Fault::RetryAfterKill])`."
+        }
+    })
 }
 
 /// Returns whether a crash after `create` loses a directory that was made there.

@@ -1,7 +1,7 @@
 //! Lets a call fail, and tests what the code does afterwards.
 
 use super::failure::{Depth, Next};
-use super::faults::{Fault, applies};
+use super::faults::{FailedCall, Fault, Faults};
 use super::host::{Recording, Trial};
 use super::recorder::{LoggedCall, Place, only_reads};
 use super::search::{Search, Stop};
@@ -33,17 +33,14 @@ impl Search<'_> {
             if let Some(retry) = with_retry(&failed, logged.stage) {
                 self.try_fault(retry, fault, hash((key, "retry")))?;
             }
-            if self.options.faults.includes(FaultKind::FailingDisk) {
-                for second in handling_calls(&failed, call, logged.stage) {
-                    let both = Fault { second_call: Some(second), ..fault };
+            if self.options.faults.includes(Fault::SecondFailedCall) {
+                for second in handling_calls(&self.options.faults, &failed, call, logged.stage) {
+                    let both = FailedCall { second_call: Some(second), ..fault };
                     self.try_fault(failed.trial.clone(), both, hash((key, second)))?;
                 }
             }
 
-            self.note_passed(key, |tally| {
-                tally.coverage.failed_calls += usize::from(failed.failed_call().is_some());
-                tally.panics += usize::from(failed.ended.has_panicked);
-            });
+            self.note_passed(key, |tally| tally.coverage.failed_calls += usize::from(failed.failed_call().is_some()));
         }
         Ok(())
     }
@@ -75,7 +72,7 @@ impl Search<'_> {
     }
 
     /// Runs a trial with a fault, and crashes at each later point. Returns `None` if it ends with a known failure.
-    fn try_fault(&self, mut trial: Trial, fault: Fault, key: u64) -> Result<Option<Arc<Recording>>, Stop> {
+    fn try_fault(&self, mut trial: Trial, fault: FailedCall, key: u64) -> Result<Option<Arc<Recording>>, Stop> {
         trial.options.fault = Some(fault);
         let failed = match self.record(&trial) {
             Err(stop) if self.skips_as_known(key, &stop) => return Ok(None),
@@ -112,11 +109,11 @@ fn with_retry(failed: &Recording, stage: usize) -> Option<Trial> {
     Some(trial)
 }
 
-/// Returns the indices of the first calls that succeed after a failed one, in the same stage.
-fn handling_calls(failed: &Recording, call: usize, stage: usize) -> impl Iterator<Item = usize> {
+/// Returns the indices of the first calls that succeed after a failed one in the same stage, and may fail too.
+fn handling_calls(faults: &Faults, failed: &Recording, call: usize, stage: usize) -> impl Iterator<Item = usize> {
     let later = failed.log.calls.iter().enumerate().skip(call + 1).take_while(move |(_, logged)| logged.stage == stage);
     let can_fail = |logged: &LoggedCall| {
-        logged.fault.is_none() && !logged.is_of_comparison && applies(FaultKind::FailingDisk, &logged.call)
+        logged.fault.is_none() && !logged.is_of_comparison && faults.hits(FaultKind::FailingDisk, &logged.call)
     };
     later.filter(move |(_, logged)| can_fail(logged)).map(|(index, _)| index).take(MAX_HANDLING_CALLS)
 }

@@ -1,5 +1,6 @@
 //! A failure: incarnations that each end in a crash, and a last one that fails.
 
+use super::faults::{Fault, PARTS};
 use super::host::Recording;
 use super::recorder::{Chance, Place, Point};
 use crate::kernel::fs::disk::{Disk, Loss};
@@ -140,6 +141,27 @@ impl Failure {
 
     pub(super) fn has_failed_call(&self) -> bool {
         self.recordings().any(|recording| recording.failed_call().is_some())
+    }
+
+    /// Returns those of the [`PARTS`] that it has.
+    pub(super) fn parts_of_faults(&self) -> Vec<Fault> {
+        let mut faults = Vec::new();
+        for (index, recording) in self.recordings().enumerate() {
+            let made = self.crashes.get(index).map_or(usize::MAX, |crash| crash.point().calls);
+            let second_call = recording.trial.options.fault.and_then(|fault| fault.second_call);
+            for (call, logged) in recording.log.calls.iter().enumerate().take(made) {
+                if logged.fault.is_some() {
+                    faults.push(Fault::of_failing(&logged.call));
+                }
+                if second_call == Some(call) {
+                    faults.push(Fault::SecondFailedCall);
+                }
+            }
+        }
+        if self.crashes.iter().any(|crash| crash.next == Next::RetryChange) {
+            faults.push(Fault::RetryAfterKill);
+        }
+        PARTS.into_iter().filter(|part| faults.contains(part)).collect()
     }
 
     pub(super) fn recordings(&self) -> impl Iterator<Item = &Arc<Recording>> {

@@ -5,17 +5,33 @@ use crate::kernel::fs::disk::Disk;
 use proofmark_disk::{Contents, PAGE};
 use proofmark_scenario::FaultKind;
 
+/// A fault that [`CrashTest::without`](super::CrashTest::without) can exclude: a whole kind, or a part of one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Fault {
+    /// All faults of a kind. `without` also takes a [`FaultKind`] itself.
+    Kind(FaultKind),
+    /// `stat` or a similar call fails for a path that exists. This is a part of `FailingDisk`.
+    FailingStat,
+    /// The listing of a directory fails. This is a part of `FailingDisk`.
+    FailingListing,
+    /// One of the three calls after a failed one fails too. This is a part of `FailingDisk`.
+    SecondFailedCall,
+    /// The caller repeats a change that a kill has interrupted, and then the power fails. This is a part of `Kill`.
+    RetryAfterKill,
+}
+
 /// The user's choice of faults.
 #[derive(Clone, Default)]
 pub(super) struct Faults {
     /// Whether the test has called `all_faults`, so that each exclusion concerns only its own kind.
     pub(super) asks_for_all: bool,
-    pub(super) excluded: Vec<FaultKind>,
+    pub(super) excluded: Vec<Fault>,
 }
 
 /// The failure of one call.
 #[derive(Clone, Copy, Hash)]
-pub(super) struct Fault {
+pub(super) struct FailedCall {
     /// The index of the call.
     pub(super) call: usize,
     pub(super) kind: FaultKind,
@@ -25,14 +41,48 @@ pub(super) struct Fault {
     pub(super) second_call: Option<usize>,
 }
 
+impl Fault {
+    /// Returns the kind that it belongs to.
+    pub(super) fn kind(self) -> FaultKind {
+        match self {
+            Self::Kind(kind) => kind,
+            Self::FailingStat | Self::FailingListing | Self::SecondFailedCall => FaultKind::FailingDisk,
+            Self::RetryAfterKill => FaultKind::Kill,
+        }
+    }
+
+    /// Returns the narrowest fault that lets a call fail with `EIO`.
+    pub(super) fn of_failing(call: &Call) -> Self {
+        match call.kind {
+            CallKind::Status => Self::FailingStat,
+            CallKind::List => Self::FailingListing,
+            _ => Self::Kind(FaultKind::FailingDisk),
+        }
+    }
+}
+
+impl From<FaultKind> for Fault {
+    fn from(kind: FaultKind) -> Self {
+        Self::Kind(kind)
+    }
+}
+
 impl Faults {
-    /// Returns whether one of the [`KINDS`] is injected.
-    pub(super) fn includes(&self, kind: FaultKind) -> bool {
+    /// Returns whether one of the [`KINDS`] or the [`PARTS`] is injected.
+    pub(super) fn includes(&self, fault: impl Into<Fault>) -> bool {
+        let fault = fault.into();
+        let kind = fault.kind();
         // A sync that discards its data fails with `EIO`, which code without a failing disk need not expect.
         if kind == FaultKind::DiscardingSync && !self.asks_for_all && !self.includes(FaultKind::FailingDisk) {
             return false;
         }
-        !self.excluded.contains(&kind)
+        !self.excluded.contains(&fault) && !self.excluded.contains(&kind.into())
+    }
+
+    /// Returns whether a kind of fault is injected into a call.
+    pub(super) fn hits(&self, kind: FaultKind, call: &Call) -> bool {
+        let fault = if kind == FaultKind::FailingDisk { Fault::of_failing(call) } else { kind.into() };
+        applies(kind, call) && self.includes(fault)
     }
 
     pub(super) fn fails_calls(&self) -> bool {
@@ -42,13 +92,13 @@ impl Faults {
     }
 
     /// Returns the faults of the call with this index.
-    pub(super) fn of_call(&self, index: usize, call: &Call) -> Vec<Fault> {
+    pub(super) fn of_call(&self, index: usize, call: &Call) -> Vec<FailedCall> {
         let mut faults = Vec::new();
-        for kind in KINDS.into_iter().filter(|&kind| self.includes(kind) && applies(kind, call)) {
-            let fault = Fault { call: index, kind, is_cached: false, second_call: None };
+        for kind in KINDS.into_iter().filter(|&kind| self.hits(kind, call)) {
+            let fault = FailedCall { call: index, kind, is_cached: false, second_call: None };
             faults.push(fault);
             if kind == FaultKind::DiscardingSync {
-                faults.push(Fault { is_cached: true, ..fault });
+                faults.push(FailedCall { is_cached: true, ..fault });
             }
         }
         faults
@@ -91,3 +141,6 @@ pub(super) const KINDS: [FaultKind; 8] = [
     FaultKind::WallClockJump,
     FaultKind::PauseClient,
 ];
+/// The parts of those kinds that a test can exclude alone.
+pub(super) const PARTS: [Fault; 4] =
+    [Fault::FailingStat, Fault::FailingListing, Fault::SecondFailedCall, Fault::RetryAfterKill];

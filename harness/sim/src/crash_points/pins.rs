@@ -7,7 +7,7 @@
 //! Pins are matched against the text of these lines, so it must not change.
 
 use super::failure::Failure;
-use super::faults::{Faults, KINDS};
+use super::faults::{Fault, Faults, KINDS, PARTS};
 use super::shrink::FLAKY;
 use proofmark_engine::internal::environment::Pin;
 use proofmark_engine::internal::link::{Link, Replay, test};
@@ -18,23 +18,24 @@ pub(super) fn needs(failure: &Failure) -> Vec<String> {
     let mut lines = Vec::new();
     for recording in failure.recordings() {
         let (Some(fault), Some(_)) = (recording.trial.options.fault, recording.failed_call()) else { continue };
-        lines.push(needs_kind(fault.kind));
+        lines.push(need_line(fault.kind));
         if fault.second_call.is_some() {
-            lines.push(needs_kind(FaultKind::FailingDisk));
+            lines.push(need_line(FaultKind::FailingDisk));
         }
     }
     if failure.crashes.iter().any(|crash| crash.state.is_none()) {
-        lines.push(needs_kind(FaultKind::Kill));
+        lines.push(need_line(FaultKind::Kill));
     }
     if failure.has_slow_call() {
-        lines.push(needs_kind(FaultKind::SlowDisk));
+        lines.push(need_line(FaultKind::SlowDisk));
     }
     if failure.has_clock_jump() {
-        lines.push(needs_kind(FaultKind::WallClockJump));
+        lines.push(need_line(FaultKind::WallClockJump));
     }
     if failure.has_pause() {
-        lines.push(needs_kind(FaultKind::PauseClient));
+        lines.push(need_line(FaultKind::PauseClient));
     }
+    lines.extend(failure.parts_of_faults().into_iter().map(need_line));
     lines.dedup();
     lines
 }
@@ -92,11 +93,15 @@ pub(super) fn find_stale(link: &Link, faults: &Faults) -> Option<String> {
 
 /// Returns the line of an explanation that names a fault which the test does not inject.
 fn unmet_need(explanation: &str, faults: &Faults) -> Option<String> {
-    KINDS.into_iter().filter(|&kind| !faults.includes(kind)).map(needs_kind).find(|need| explanation.contains(need))
+    let all = KINDS.map(Fault::Kind).into_iter().chain(PARTS);
+    all.filter(|&fault| !faults.includes(fault)).map(need_line).find(|need| explanation.contains(need))
 }
 
-fn needs_kind(kind: FaultKind) -> String {
-    format!("It needs the fault `{kind:?}`.")
+fn need_line(fault: impl Into<Fault>) -> String {
+    match fault.into() {
+        Fault::Kind(kind) => format!("It needs the fault `{kind:?}`."),
+        part => format!("It needs the fault `{part:?}`."),
+    }
 }
 
 const CAUSE: &str = "Its cause is ";

@@ -1,6 +1,6 @@
 //! Records the calls and the crash points of an incarnation, and injects its faults.
 
-use super::faults::{Fault, applies, effect};
+use super::faults::{FailedCall, applies, effect};
 use super::output;
 use super::timers::Pause;
 use crate::kernel::fs::call::{Access, Call, CallFault, CallKind, Delay, DiskObserver};
@@ -38,7 +38,7 @@ pub(super) struct RecorderOptions {
     pub(super) records_backtraces: bool,
     /// Whether the first stage has no crash points, and is followed by a sync of everything.
     pub(super) skips_open: bool,
-    pub(super) fault: Option<Fault>,
+    pub(super) fault: Option<FailedCall>,
     /// The index of the chance at which a thread is overtaken.
     pub(super) overtaking: Option<usize>,
     /// The index of the crash point at which to print a line.

@@ -5,13 +5,13 @@
 //! recovered code already shows. After a kill, that change may be unsynced, and a retry may report it as done.
 
 use super::failure::{Crash, Next};
+use super::faults::Fault;
 use super::host::{Recording, Trial};
 use super::recorder::Place;
 use super::search::{Search, Stop};
 use super::states::Effort;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
-use proofmark_scenario::FaultKind;
 use std::sync::Arc;
 
 impl Search<'_> {
@@ -24,7 +24,7 @@ impl Search<'_> {
         }
 
         let has_returned = run.log.points[point].stage > stage;
-        if !self.options.faults.includes(FaultKind::Kill) || has_returned {
+        if !self.options.faults.includes(Fault::RetryAfterKill) || has_returned {
             return Ok(());
         }
         let kill = Crash { state: None, ..Crash::lossless(run, point, Next::RetryChange) };
