@@ -86,6 +86,16 @@ pub(super) fn symptom_and_events(failure: &Failure, events: &[Event]) -> Vec<Str
     lines
 }
 
+/// Returns a clause about an incarnation that has panicked after a failed or slow call.
+pub(super) fn panic_after_error(recording: &Recording) -> String {
+    match recording.failed_call().map(|call| &recording.log.calls[call]) {
+        Some(logged) => {
+            format!("the code panicked after `{}` had failed in {}", logged.call, stage_name(recording, logged.stage))
+        }
+        None => "the code panicked after a slow call".to_owned(),
+    }
+}
+
 pub(super) fn stage_name(recording: &Recording, stage: usize) -> String {
     match (recording.log.stages.get(stage), &recording.trial.incarnation.start) {
         (Some(Stage::Perform(action)), _) => abridge(&debug_line(action), MAX_CHARACTERS),

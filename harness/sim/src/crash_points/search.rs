@@ -14,7 +14,7 @@ use super::recorder::{FIRST_ACTION, Place, Point, RecorderOptions};
 use super::retries::action_to_retry;
 use super::states::Effort;
 use super::timers::stages_before_pauses;
-use super::{Coverage, Options};
+use super::{Coverage, Options, report};
 use crate::util::hash;
 use proofmark_check::AnyState;
 use proofmark_check::internal::{MemoryLimit, debug_line};
@@ -82,8 +82,8 @@ pub(super) struct Tally {
     pub(super) coverage: Coverage,
     /// The passes with a crash point for which the model does not say what may be recovered.
     pub(super) undecided_passes: HashSet<Pass>,
-    /// Number of failed calls that the code has answered with a panic.
-    pub(super) panics: usize,
+    /// A clause about the first run in which the code has panicked after a failed or slow call.
+    pub(super) panic: Option<String>,
     /// Number of runs that have ended with each known failure.
     pub(super) known_failures: BTreeMap<String, usize>,
     /// Number of those runs that followed a single crash.
@@ -452,6 +452,9 @@ impl Search<'_> {
         }
         if recording.ended.symptom.is_some() {
             return Err(Stop::Failed(Failure::new(recording)));
+        }
+        if recording.ended.has_panicked {
+            lock(&self.tally).panic.get_or_insert_with(|| report::panic_after_error(&recording));
         }
         assert_eq!(recording.ended.allowed.len(), recording.log.stages.len(), "each stage has its allowed states");
         Ok(recording)

@@ -1,6 +1,8 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
-use super::gaps::{MOSTLY_KNOWN_FAILURES, PARTLY_JUDGED, UNREPEATABLE_CHOICES, UNTRIED_FAULTS};
+use super::gaps::{
+    MOSTLY_KNOWN_FAILURES, PANIC_AFTER_ERROR, PARTLY_JUDGED, STATE_IN_DOUBT, UNREPEATABLE_CHOICES, UNTRIED_FAULTS,
+};
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
 use super::pins::{self, Given};
@@ -251,6 +253,8 @@ impl Test<'_> {
         let mut gaps = Vec::new();
         if self.is_partly_judged() {
             gaps.push(PARTLY_JUDGED.gap(UNDECIDED));
+        } else if !lock(&self.search.tally).undecided_passes.is_empty() {
+            gaps.push(STATE_IN_DOUBT.gap(IN_DOUBT));
         }
         if self.changed_runs > 0 {
             let runs = plural(self.changed_runs, "repeated run", "repeated runs");
@@ -260,6 +264,7 @@ impl Test<'_> {
         gaps.extend(self.search.hosts.discarded.get().map(|path| of_discarded_writes(path)));
 
         let tally = lock(&self.search.tally);
+        gaps.extend(tally.panic.clone().map(|reason| PANIC_AFTER_ERROR.gap(reason)));
         let (skipped, recovered) = (tally.skipped_states as u64, tally.coverage.states as u64);
         if skipped > recovered {
             let (all, skipped) = (count(skipped + recovered), count(skipped));
@@ -331,15 +336,6 @@ impl Test<'_> {
                 count(options.states_per_point as u64)
             ));
         }
-        if PASSES_WITH_ERRORS.iter().any(|pass| tally.undecided_passes.contains(pass)) {
-            reservations.push(
-                "after some failed calls, the model's state was in doubt and later steps were not judged".to_owned(),
-            );
-        }
-        if tally.panics > 0 {
-            reservations
-                .push(format!("the code panicked after {}", plural(tally.panics, "failed call", "failed calls")));
-        }
         if !options.faults.includes(FaultKind::TornWrite) {
             reservations.push("each crash lost all unsynced changes or none".to_owned());
         }
@@ -358,6 +354,7 @@ impl Test<'_> {
 const PASSES_WITH_ERRORS: [Pass; 2] = [Pass::Overtaking, Pass::FailedCalls];
 const TIME_TO_SHRINK: Duration = Duration::from_secs(15);
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
+const IN_DOUBT: &str = "after some failed calls, the model's state was in doubt and later steps were not judged";
 const UNDECIDED_ADVICE: &str = "Enable a restart in every state, also after a restart.";
 const NO_TELLING_CRASH: &str = "before it tried a crash point at which lost data would show\n\
     Raise the limit, or optimise the code's build. Check that `agree` compares the stored data.";

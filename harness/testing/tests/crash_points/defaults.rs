@@ -53,6 +53,16 @@ fn correct_store_with_timer() {
     assert!(test(None, true).assert_ok().pauses > 0);
 }
 
+#[test]
+fn all_faults_finds_each_bug_and_raises_no_false_alarm() {
+    for bug in [Bug::CompactsInPlace, Bug::RepeatsFailedSync, Bug::ParentNotSynced, Bug::ErrorMeansMissing] {
+        fails(test(Some(bug), bug == Bug::CompactsInPlace).all_faults(), &["diverges"]);
+    }
+    for has_timer in [false, true] {
+        assert!(test(None, has_timer).all_faults().assert_ok().failed_calls > 0);
+    }
+}
+
 /// Returns the test of a store that replaces its file atomically at each change.
 fn test(bug: Option<Bug>, has_timer: bool) -> CrashTest<Byte, Store> {
     test_of(Byte(1), move || {

@@ -3,10 +3,11 @@
 use crate::log::{Action, Bug, Log, Register};
 use crate::report::fails;
 use crate::stores::sync;
-use crate::{BEYOND_CRASHES, driver, without_perform};
+use crate::{BEYOND_CRASHES, OF_TIME, driver, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::ready::{Map, MapModel};
+use proofmark_testing::sim::FaultKind;
 use proofmark_testing::stateright::Model;
 use std::fs;
 use std::io::{Error, ErrorKind};
@@ -59,6 +60,39 @@ fn a_crash_in_a_state_without_a_restart_is_not_judged() {
             .without(BEYOND_CRASHES)
     };
     has_gap(test, "partly-judged", "incomplete", "at which the model cannot restart");
+}
+
+#[test]
+fn a_panic_after_a_failed_call_may_hide_a_failed_check() {
+    let test = || {
+        without_perform(None)
+            .perform(|log, action, _| {
+                log.perform(action).unwrap();
+                Ok(())
+            })
+            .reopen(|| Ok(Log::open(None)?))
+            .without([FaultKind::TornWrite, FaultKind::FailingDisk])
+            .without(OF_TIME)
+    };
+    has_gap(test, "panic-after-error", "incomplete", "the code panicked after `write ");
+}
+
+#[test]
+fn a_step_whose_arguments_depend_on_a_failed_action_is_not_judged() {
+    let test = || {
+        without_perform(None)
+            .perform(|log, action, step| {
+                std::hint::black_box(step.before());
+                Ok(log.perform(action)?)
+            })
+            .reopen(|| Ok(Log::open(None)?))
+            // With this, no comparison after an error tells whether the failed action has taken effect.
+            .durable(|_| true)
+            .without([FaultKind::TornWrite, FaultKind::FailingDisk])
+            .without(OF_TIME)
+    };
+    has_gap(test, "state-in-doubt", "incomplete", "later steps were not judged");
+    assert!(test().stop_after_errors().assert_ok().failed_calls > 0);
 }
 
 #[test]
