@@ -1,10 +1,12 @@
 //! Crash points of `SQLite`, used as a map. `proofmark-testing` has the tests that need no C library.
+//!
+//! `examples/ordinary-code/DEFECTS.md` explains the three defects that these tests require.
 
 #[path = "../../testing/tests/crash_points/report.rs"]
 mod report;
 
 use proofmark_sim::FaultKind;
-use proofmark_sim::crash_points::{CrashTest, Reopen};
+use proofmark_sim::crash_points::{CrashTest, Fault, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Result;
 use proofmark_testing::stateright::Model;
@@ -15,15 +17,33 @@ use std::env;
 
 /// The creation of the log has the same failure as that of a journal, below.
 #[test]
-fn sqlite_with_its_log_survives_crashes_and_failed_calls() {
-    let coverage = test("wal", "FULL").skip_creation().assert_ok();
+fn sqlite_with_its_log_survives_all_other_faults() {
+    let test = test("wal", "FULL").skip_creation();
+    let coverage = test.without([Fault::RetryAfterKill, FaultKind::DiscardingSync.into()]).assert_ok();
     assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
 }
 
-/// Failed calls are tried last, so it has survived all crashes. examples/ordinary-code/DEFECTS.md has the failure.
+/// This test and the next exclude further faults only to save time.
 #[test]
-fn sqlite_with_its_journal_fails_only_if_it_cannot_open_its_directory() {
-    fails(test("delete", "EXTRA"), &["after a failed call and a crash", "open /: fails with EIO"]);
+fn sqlite_does_not_sync_a_repeated_change_that_it_finds_done() {
+    for (mode, synchronous) in [("wal", "FULL"), ("delete", "EXTRA")] {
+        let parts = ["after 2 crashes", "The process is killed", "`without([Fault::RetryAfterKill])`"];
+        fails(test(mode, synchronous).skip_creation().without([FaultKind::TornWrite]), &parts);
+    }
+}
+
+#[test]
+fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
+    let test = test("wal", "FULL").skip_creation().all_faults().without([Fault::RetryAfterKill]);
+    let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk];
+    fails(test.without(others), &["after a failed call", "/map.db-wal: fails with EIO, and discards the data"]);
+}
+
+/// Failed calls are tried last, so it has survived all other crashes.
+#[test]
+fn sqlite_with_its_journal_fails_if_it_cannot_open_its_directory() {
+    let test = test("delete", "EXTRA").without([Fault::RetryAfterKill]);
+    fails(test, &["after a failed call and a crash", "open /: fails with EIO"]);
 }
 
 #[test]
@@ -53,16 +73,9 @@ fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connect
         .perform(|database, action, _| perform(database, *action))
         .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
-        .reopen(open)
-        // SQLite trusts what it finds in the cache. After a kill, it syncs nothing for a repeated change that it finds
-        // done. After a failed sync, it appends to a log whose earlier frames will never reach the disk.
-        .without([FaultKind::Kill, FaultKind::DiscardingSync]);
+        .reopen(open);
     // The default settings take minutes, so only deep runs have them.
-    if is_deep {
-        test
-    } else {
-        test.skip_creation().states_per_point(4).without([FaultKind::WallClockJump, FaultKind::PauseClient])
-    }
+    if is_deep { test } else { test.skip_creation().states_per_point(4) }
 }
 
 fn perform(database: &Connection, action: Action) -> Result {
