@@ -82,6 +82,7 @@ mod faults;
 mod gaps;
 mod groups;
 mod host;
+mod limits;
 mod long_walk;
 mod lossless;
 mod output;
@@ -101,6 +102,7 @@ mod test;
 mod timers;
 
 pub use coverage::Coverage;
+pub use faults::Fault;
 
 /// Items for our own crates.
 #[doc(hidden)]
@@ -116,7 +118,6 @@ use faults::{Faults, KINDS};
 use proofmark_disk::Durability;
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};
-use proofmark_scenario::FaultKind;
 use proofmark_vocabulary::Checkable;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -145,6 +146,7 @@ impl<M, C: 'static> Reopen<M, C> for Driver<M, C> {
             max_failures: 8,
             real_files: Vec::new(),
             max_run_memory: 2 << 30,
+            max_memory: None,
         };
         CrashTest { driver: self, recovery: Recovery::new(reopen), options }
     }
@@ -215,6 +217,7 @@ struct Options {
     max_failures: usize,
     real_files: Vec<PathBuf>,
     max_run_memory: u64,
+    max_memory: Option<u64>,
 }
 
 /// # What the code promises
@@ -407,12 +410,15 @@ impl<M, C> CrashTest<M, C> {
     /// | `WallClockJump` | The wall clock is never set back. |
     /// | `PauseClient` | No time passes between two actions. |
     ///
+    /// A [`Fault`] excludes only a part of a kind, such as a failed `stat`. Calls of this method add up.
+    ///
     /// # Panics
     /// For any other kind.
     #[track_caller]
-    pub fn without(mut self, kinds: impl IntoIterator<Item = FaultKind>) -> Self {
-        for excluded in kinds {
-            assert!(KINDS.contains(&excluded), "a crash-point test can exclude only {KINDS:?}, not {excluded:?}");
+    pub fn without(mut self, faults: impl IntoIterator<Item = impl Into<Fault>>) -> Self {
+        for excluded in faults.into_iter().map(Into::<Fault>::into) {
+            let kind = excluded.kind();
+            assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
             self.options.faults.excluded.push(excluded);
         }
         self
@@ -429,6 +435,13 @@ impl<M, C> CrashTest<M, C> {
     /// without limit. The default is 2 GiB.
     pub fn max_run_memory(mut self, bytes: u64) -> Self {
         self.options.max_run_memory = bytes;
+        self
+    }
+
+    /// Limits the memory of the whole process while faults are tried. A test that needs more is *incomplete*. The
+    /// default is 80 % of the memory that is available.
+    pub fn max_memory(mut self, bytes: u64) -> Self {
+        self.options.max_memory = Some(bytes);
         self
     }
 

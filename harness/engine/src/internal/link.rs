@@ -457,7 +457,8 @@ impl Link {
         self.options.max_transitions.min(of_sample)
     }
 
-    fn max_memory(&self) -> MemoryLimit {
+    /// Returns the limit on memory of its `Config`.
+    pub fn max_memory(&self) -> MemoryLimit {
         MemoryLimit::of(&self.config.options)
     }
 

@@ -3,15 +3,15 @@
 mod alignment;
 
 pub use alignment::align;
-use proofmark_engine::internal::gaps::{Accepted, partial_pin};
-use proofmark_engine::internal::link::{KIND, Replay};
-pub use std::path::Path;
+pub use proofmark_engine::internal::link::{KIND, Replay};
 
 use crate::store::Saved;
 use crate::{InputError, Registry};
 use proofmark_check::{Watch, panics};
 use proofmark_conform::outcome::ConformVerdict;
+use proofmark_engine::internal::gaps::{Accepted, partial_pin};
 use proofmark_engine::internal::link::{Divergence, Link, Rule};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A driver with its types erased. The registry has its model under the same name.

@@ -5,13 +5,13 @@
 //! recovered code already shows. After a kill, that change may be unsynced, and a retry may report it as done.
 
 use super::failure::{Crash, Next};
+use super::faults::Fault;
 use super::host::{Recording, Trial};
 use super::recorder::Place;
 use super::search::{Search, Stop};
 use super::states::Effort;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
-use proofmark_scenario::FaultKind;
 use std::sync::Arc;
 
 impl Search<'_> {
@@ -23,13 +23,12 @@ impl Search<'_> {
             return self.try_point(run, point, Effort::NONE, Next::Retry).map(drop);
         }
 
-        let disk = &run.log.points[point].disk;
         let has_returned = run.log.points[point].stage > stage;
-        if !self.options.faults.includes(FaultKind::Kill) || has_returned || disk.is_synced() {
+        if !self.options.faults.includes(Fault::RetryAfterKill) || has_returned {
             return Ok(());
         }
-        let space = Arc::new(disk.crash_states());
-        self.try_crash(&Crash { recording: Arc::clone(run), point, space, state: None, next: Next::RetryChange })
+        let kill = Crash { state: None, ..Crash::lossless(run, point, Next::RetryChange) };
+        if kill.disk.is_synced() { Ok(()) } else { self.try_crash(&kill) }
     }
 
     /// Performs an action right after a recovery. One that changes nothing is also performed after further steps, which
