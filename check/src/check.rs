@@ -134,7 +134,7 @@ impl Check<'_> {
                 outcome.traversal = Traversal::BreadthFirst;
             }
         }
-        self.judge_omitted_variables(&mut outcome)?;
+        self.judge_omitted_variables(&mut outcome);
         Ok(outcome)
     }
 

@@ -77,9 +77,18 @@ fn a_single_violation_among_many_merged_states_is_found() {
 
 #[test]
 fn so_is_one_that_needs_several_merged_states() {
-    let walk = || Walk { side: 4, is_counted: |_, offset| offset == [0, 0], most: 5 };
+    // A random walk would hardly stand still 40 times at the start.
+    let walk = || Walk { side: 4, is_counted: |place, offset| [place, offset] == [[0, 0]; 2], most: 39 };
     for outcome in [searches(Plain(walk())), searches(Adapted::new(walk()).hash_omits("the count"))].concat() {
-        assert_eq!(steps(&outcome), Some(6));
+        assert_eq!(steps(&outcome), Some(40));
+    }
+}
+
+/// The first 2,000 or so states that differ in their count are within 22 steps.
+#[test]
+fn random_walks_go_deeper() {
+    for outcome in searches(Plain(Walk { side: 30, is_counted: |_, offset| offset == [0, 0], most: 29 })) {
+        assert_eq!(steps(&outcome), Some(30));
     }
 }
 
