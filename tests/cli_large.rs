@@ -8,8 +8,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-/// Two-phase commit with 1,745,408 states.
-const EIGHT: &str = "two-phase-commit --bound textbook --set participants=8";
+/// Two-phase commit with 1,745,408 states, by fingerprints also in memory.
+const EIGHT: &str = "two-phase-commit --bound textbook --set participants=8 --fingerprint 64";
 
 /// The result of a search of [`EIGHT`] in memory.
 static OF_EIGHT: LazyLock<(Option<i32>, Value)> =

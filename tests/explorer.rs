@@ -14,7 +14,7 @@ use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Store;
 use proofmark_models::two_phase::TwoPhase;
 use proofmark_test_support::reserve_address;
-use proofmark_vocabulary::{Catalogued, Checkable, Constants};
+use proofmark_vocabulary::{Catalogued, Checkable, Constants, Plain};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -182,7 +182,7 @@ fn states_and_steps_are_those_of_the_explorer_of_stateright() {
     let constants = Constants::choose(&TwoPhase::constants(), &TwoPhase::bounds()[0].constants, []).unwrap();
     let model = TwoPhase::new(&constants, None).unwrap();
     let address = serve_by_stateright(model.clone());
-    let site = Site::of(Registry::new().plain("plain", "", move || model.clone()));
+    let site = Site::of(Registry::new().described("plain", "", move || Plain(model.clone())));
     let opened = site.ask("/cases", &json!({ "model": "plain" }));
     let case = text(&opened["case"]);
 

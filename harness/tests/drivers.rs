@@ -282,12 +282,13 @@ fn a_failure_of_a_command_or_of_a_test_is_replayed_on_the_code() {
         for (version, code, verdict) in [
             ("broken", 30, "reproduced"),
             ("fixed", 0, "harmless"),
-            ("smaller", 0, "harmless"),
+            ("smaller", 21, "changed"),
             ("excluded", 21, "changed"),
         ] {
             assert_eq!(project.json(version, &format!("replay {id}"), code)["verdict"], verdict);
             assert_eq!(project.json(version, "verify", code)["pinned"].is_string(), code != 0);
         }
+        assert_eq!(project.json("smaller", &format!("replay {id} --accept partial-pin"), 0)["verdict"], "harmless");
         let judge = |version| corpus::judge(&registry(version), &project.store().path(id));
         assert!(matches!(judge("broken"), Ok(PinnedResult::Fails { .. })));
         assert!(matches!(judge("fixed"), Ok(PinnedResult::Holds)));

@@ -163,9 +163,33 @@ impl Protocol for Skipping {
     }
 }
 
+/// The counter as a plain model.
+struct Undescribed;
+
+impl Model for Undescribed {
+    type State = Count;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<Count> {
+        Counter.init_states()
+    }
+
+    fn actions(&self, count: &Count, actions: &mut Vec<()>) {
+        Counter.actions(count, actions);
+    }
+
+    fn next_state(&self, count: &Count, (): ()) -> Option<Count> {
+        Counter.next_state(count, ())
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("below ten", |_, count: &Count| count.0 < 10)]
+    }
+}
+
 fn registry() -> Registry {
     let registry = Registry::new().model::<Counter>().system_entry(SystemEntry::of_protocol::<Skipping>());
-    registry.described("declared", "", || Adapted::new(Counter).hash_omits("the count"))
+    registry.described("declared", "", || Adapted::new(Undescribed).hash_omits("the count"))
 }
 
 /// The steps of a node are computed once for each node, which its hash does not identify.
@@ -179,11 +203,12 @@ fn a_cluster_keeps_nodes_with_one_hash_apart() {
     assert!(judgement.comparison.collision.is_some());
 }
 
+/// The declaration is wrong, since the property reads the count.
 #[test]
 fn a_registry_takes_the_declaration_of_a_plain_model() {
     let case = registry().find("declared").unwrap().case(None, &[], None).unwrap();
     let judgement = case.check(&Options::default(), &()).unwrap();
-    assert_eq!((judgement.verdict, judgement.distinct), (Verdict::Ok, 1));
+    assert_eq!((judgement.verdict, judgement.distinct), (Verdict::Violated, 1));
     assert_eq!((judgement.comparison.compared, judgement.comparison.hash_omits), (Compared::None, Some("the count")));
 }
 
@@ -225,6 +250,6 @@ fn the_explorer_names_each_state_and_tells_of_the_collision() {
     {
         desk.check(&open, &Options::default());
         let words = open.live.subscribe().borrow().words.clone().unwrap();
-        assert!(words.starts_with("violated") && words.contains("have the same hash: Count(0); Count(1)"), "{words}");
+        assert!(words.starts_with("violated") && words.contains("have the same hash: Count(0); Count("), "{words}");
     }
 }

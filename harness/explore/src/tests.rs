@@ -6,7 +6,7 @@ use proofmark_check::internal::StaterightPath;
 use proofmark_registry::Registry;
 use proofmark_registry::store::Store;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Profile, Property,
+    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Plain, Profile, Property,
     PropertySet, Value,
 };
 use std::collections::BTreeMap;
@@ -97,7 +97,7 @@ fn explorer(asked: &AskedCase, directory: &Path) -> ExplorerState {
     let AskedCase { model, bound, set, mutant } = asked.clone();
     let start = StartView { model, bound, set, mutant, counterexample: None };
     let registry = Registry::new().model::<Clock>().story("Ticks", STORY);
-    let registry = registry.plain("plain", "", || Clock { start: 7 });
+    let registry = registry.described("plain", "", || Plain(Clock { start: 7 }));
     ExplorerState::new(Arc::new(registry), Store::within(directory), "proofmark".into(), start)
 }
 
