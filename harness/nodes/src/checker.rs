@@ -43,7 +43,7 @@ pub(crate) enum Purpose {
     Call,
 }
 
-/// A specification in one run. Only `crash` and `describe` get a node that is down.
+/// A specification in one run. Only `crash`, `knows_decision` and `describe` get a node that is down.
 #[expect(unused_variables, reason = "the defaults do nothing")]
 pub(crate) trait Checker {
     /// Makes a request at a node.
@@ -60,6 +60,11 @@ pub(crate) trait Checker {
     fn lose_outputs(&mut self, cluster: &mut Cluster, node: usize) {}
 
     fn crash(&mut self, node: usize) {}
+
+    /// Returns whether a node shows a decided value. A crash ends that, until the node shows the value again.
+    fn knows_decision(&self, node: usize) -> bool {
+        false
+    }
 
     /// Sets a goal for which earlier decisions do not count.
     fn set_goal(&mut self, choices: GoalChoices) {}

@@ -2,10 +2,11 @@
 //!
 //! A run is a series of phases. Each has a partition, and often ends at a signal, such as an election. The next one
 //! tends to cut off the node of that signal, and to let a bare majority go on without it. Four such phases in a row are
-//! Figure 8 of the Raft paper.
+//! Figure 8 of the Raft paper. If the nodes decide only one value, most runs are a [`contest`] instead.
 //!
 //! Judge a change by the mutants in `impl/tests/nodes`, and by more than one seed.
 
+mod contest;
 mod phase;
 mod plan;
 
@@ -40,6 +41,7 @@ pub(crate) fn run(world: &mut World<'_>, plan: &Plan) -> Checked {
         world,
         rates: plan.rates,
         is_oldest_first: plan.is_oldest_first,
+        is_contest: plan.after_contest.is_some(),
         requests,
         calls,
         rng: Rng::with_seed(0),
@@ -47,7 +49,10 @@ pub(crate) fn run(world: &mut World<'_>, plan: &Plan) -> Checked {
         focus: 0,
         latest: 0,
     };
-    plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(plan, seed))?;
+    match &plan.after_contest {
+        Some(next) => scheduler.run_contest(plan, next)?,
+        None => plan.phases.iter().try_for_each(|&seed| scheduler.run_phase(plan, seed))?,
+    }
     scheduler.retire_nodes()
 }
 
@@ -55,6 +60,8 @@ struct Scheduler<'a, 'w> {
     world: &'a mut World<'w>,
     rates: Rates,
     is_oldest_first: bool,
+    /// Whether a phase ends as soon as a node learns the decision.
+    is_contest: bool,
     /// Indices of specifications, each as often as its weight.
     requests: Vec<usize>,
     calls: Vec<usize>,
@@ -70,7 +77,7 @@ struct Scheduler<'a, 'w> {
 impl Scheduler<'_, '_> {
     fn run_phase(&mut self, plan: &Plan, seed: u64) -> Checked {
         self.rng = Rng::with_seed(seed);
-        let mut phase = Phase::draw(&mut self.rng, plan, self.world, self.focus);
+        let phase = Phase::draw(&mut self.rng, plan, self.world, self.focus);
         if self.happens(self.rates.last_request) {
             self.make_last_request()?;
         }
@@ -79,14 +86,22 @@ impl Scheduler<'_, '_> {
         if self.happens(self.rates.rivals) {
             self.time_out_rivals(phase.active[0])?;
         }
+        self.take_steps(phase)
+    }
 
+    fn take_steps(&mut self, mut phase: Phase) -> Checked {
         let mut steps_left = phase.max_steps;
         let mut is_ending = false;
         while steps_left > 0 && self.world.links.in_flight < MAX_BACKLOG {
             steps_left -= 1;
             self.world.cluster.signals.clear();
             let sent = self.world.counts.messages;
+            let informed = if self.is_contest { self.informed() } else { 0 };
             self.step(&phase)?;
+            if self.is_contest && self.informed() > informed {
+                steps_left = 0;
+                phase.last_signal = None;
+            }
             let has_answered = self.world.counts.messages == sent + 1;
 
             let signals = std::mem::take(&mut self.world.cluster.signals);

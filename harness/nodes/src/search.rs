@@ -180,7 +180,7 @@ impl Search {
 
     fn random_jobs(&mut self, sizes: &[usize], count: usize) -> Vec<Job> {
         let draw = |_| {
-            let plan = Plan::draw(&mut self.rng, self.context.test.specifications.len());
+            let plan = Plan::draw(&mut self.rng, &self.context.test);
             let size = sizes[self.rng.usize(..sizes.len())];
             self.job(size, Source::Plan(plan))
         };

@@ -105,7 +105,7 @@ impl Shrinker<'_> {
         let mut rng = Rng::with_seed(self.best.trace.setup.seed);
         while !self.is_exhausted() && length(&self.best) > SHORT_ENOUGH {
             let setup = Setup::new(test.measured_size(), rng.u64(..)).with_offsets(test);
-            let source = Source::Plan(Plan::draw(&mut rng, test.specifications.len()));
+            let source = Source::Plan(Plan::draw(&mut rng, test));
             self.recovers = true;
             let Some(other) = self.fails(Job { setup, source: source.clone(), recovers: true, is_told: false }) else {
                 continue;

@@ -3,6 +3,7 @@
 mod backup;
 mod catching_up;
 mod commitment;
+mod contests;
 mod contract;
 mod defaults;
 pub(crate) mod files;

@@ -27,17 +27,18 @@ impl<N: 'static, S> Nodes<N, S> {
         propose: impl Fn(&mut N, u64) + Send + Sync + 'static,
         decided: impl Fn(&mut N) -> Vec<u64> + Send + Sync + 'static,
     ) -> Self {
-        self.with(log::specification(Arc::new(propose), Arc::new(decided), false))
+        self.with(log::specification(Arc::new(propose), Arc::new(decided)))
     }
 
     /// Like [`Self::replicated_log`], for a protocol that decides a single value.
     pub fn consensus(
-        self,
+        mut self,
         propose: impl Fn(&mut N, u64) + Send + Sync + 'static,
         decided: impl Fn(&mut N) -> Option<u64> + Send + Sync + 'static,
     ) -> Self {
         let as_log = move |node: &mut N| decided(node).into_iter().collect();
-        self.with(log::specification(Arc::new(propose), Arc::new(as_log), true))
+        self.test.log.is_single = true;
+        self.with(log::specification(Arc::new(propose), Arc::new(as_log)))
     }
 
     /// Also requires `at most once`: that no value is in the log twice. Many protocols leave that to their clients.

@@ -9,6 +9,8 @@ pub(crate) const NAME: &str = "replicated_log";
 #[derive(Clone, Default)]
 pub(crate) struct LogOptions {
     pub(crate) members: Option<Read<dyn Any, Vec<usize>>>,
+    /// Whether the nodes decide only one value.
+    pub(crate) is_single: bool,
     pub(crate) is_at_most_once: bool,
     /// `None` unless the test has stated it.
     pub(crate) catches_up_without_requests: Option<bool>,
@@ -20,16 +22,11 @@ impl LogOptions {
     }
 }
 
-pub(crate) fn specification<N: 'static>(
-    propose: Request<N>,
-    decided: Read<N, Vec<u64>>,
-    is_single: bool,
-) -> Specification {
+pub(crate) fn specification<N: 'static>(propose: Request<N>, decided: Read<N, Vec<u64>>) -> Specification {
     Specification::new(NAME, Purpose::Decisions, move |cluster, options| LogChecker {
         propose: propose.clone(),
         decided: decided.clone(),
         options: options.clone(),
-        is_single,
         monitor: ReplicatedLog::new(),
         logs: vec![Vec::new(); cluster.size()],
         last_value: 0,
@@ -42,7 +39,6 @@ struct LogChecker<N> {
     propose: Request<N>,
     decided: Read<N, Vec<u64>>,
     options: LogOptions,
-    is_single: bool,
     monitor: ReplicatedLog<u64>,
     /// The latest log of each node, even if the monitor has refused it.
     logs: Vec<Vec<u64>>,
@@ -91,8 +87,12 @@ impl<N: 'static> Checker for LogChecker<N> {
         self.logs[node].clear();
     }
 
+    fn knows_decision(&self, node: usize) -> bool {
+        !self.logs[node].is_empty()
+    }
+
     fn set_goal(&mut self, _: GoalChoices) {
-        if !self.is_single {
+        if !self.options.is_single {
             self.last_old_value = self.last_value;
         }
     }

@@ -3,6 +3,7 @@
 //! Each run omits many kinds of event and has others in excess, since one kind of event often hides the effect of
 //! another (Groce et al., *Swarm Testing*, 2012).
 
+use crate::test::Test;
 use fastrand::Rng;
 
 #[derive(Clone)]
@@ -18,6 +19,8 @@ pub(crate) struct Plan {
     pub(super) stretch: usize,
     /// The seed of each phase.
     pub(crate) phases: Vec<u64>,
+    /// Present if the phases are a [contest](super::contest). It is the plan that follows if they decide nothing.
+    pub(super) after_contest: Option<Box<Plan>>,
 }
 
 /// Probabilities, in thousandths.
@@ -64,7 +67,20 @@ pub(crate) struct Rates {
 }
 
 impl Plan {
-    pub(crate) fn draw(rng: &mut Rng, specifications: usize) -> Self {
+    pub(crate) fn draw(rng: &mut Rng, test: &Test) -> Self {
+        let ordinary = Self::draw_ordinary(rng, test.specifications.len());
+        if !test.log.is_single || rng.u32(..RUNS_PER_ORDINARY_RUN) == 0 {
+            return ordinary;
+        }
+        Self {
+            rates: Rates::draw(rng).for_contest(rng),
+            phases: (0..pick(rng, &[8, 16])).map(|_| rng.u64(..)).collect(),
+            after_contest: Some(Box::new(ordinary.clone())),
+            ..ordinary
+        }
+    }
+
+    fn draw_ordinary(rng: &mut Rng, specifications: usize) -> Self {
         let mut rates = Rates::draw(rng);
         let mut phases = pick(rng, &[2, 4, 8, 12, 20]);
         let mut stretch = pick(rng, &[2, 2, 6]);
@@ -87,6 +103,7 @@ impl Plan {
             has_slow_disks: rng.bool(),
             stretch,
             phases: (0..phases).map(|_| rng.u64(..)).collect(),
+            after_contest: None,
         }
     }
 }
@@ -178,6 +195,27 @@ impl Rates {
             ..self
         }
     }
+
+    /// The phases of a contest start its attempts, so few other requests and timers may disturb them.
+    fn for_contest(self, rng: &mut Rng) -> Self {
+        Self {
+            request: pick(rng, &[0, 0, 20]),
+            early_timer: pick(rng, &[0, 0, 20]),
+            delay: pick(rng, &[0, 100, 300]),
+            late_message: pick(rng, &[30, 100, 200]),
+            restart_after_answer: pick(rng, &[0, 100, 250]),
+            idle_request: 500,
+            common_time: pick(rng, &[0, 300]),
+            request_at_signal: 0,
+            partition: pick(rng, &[500, 1000]),
+            end_at_signal: pick(rng, &[500, 800]),
+            rivals: pick(rng, &[0, 300]),
+            crash_focus: pick(rng, &[0, 200, 600]),
+            stop: self.stop / 4,
+            lose_backlog: pick(rng, &[0, 500, 900]),
+            ..self
+        }
+    }
 }
 
 pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
@@ -187,3 +225,6 @@ pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 pub(super) fn happens(rng: &mut Rng, thousandths: u32) -> bool {
     thousandths > 0 && rng.u32(..1000) < thousandths
 }
+
+/// If the nodes decide one value, one run in this many is no contest. Those long runs take about a third of the steps.
+const RUNS_PER_ORDINARY_RUN: u32 = 16;
