@@ -38,9 +38,11 @@ fn the_guide_quotes_the_reports() {
     replace_report(&mut guide, "ok: ", "```", &success);
     replace_report(&mut guide, "violated: ", "page: ", &failure);
     if !searches {
-        // A pinned plan does not say from how many faults it was shrunk.
+        // The report of a pin says neither from how many faults it was shrunk, nor how to exclude them.
         let heading = GUIDE.lines().find(|line| line.starts_with("The faults, shrunk")).unwrap();
+        let exclusion = GUIDE.lines().find(|line| line.starts_with("If the program need not survive")).unwrap();
         guide = guide.replace("The faults:", heading);
+        guide = guide.replace("\nThe main events", &format!("\n{exclusion}\nThe main events"));
     }
     let old_seed = Plan::from_json(PLAN).unwrap().seed;
     let guide = guide.replace(&format!("linearizable-{old_seed}."), &format!("linearizable-{}.", plan.seed));

@@ -4,6 +4,7 @@ mod clients;
 pub(crate) mod cluster;
 mod driver;
 mod event_text;
+mod exclusion;
 pub(crate) mod gaps;
 mod page;
 pub(crate) mod report;

@@ -9,6 +9,7 @@ mod defaults;
 mod determinism;
 mod disks;
 mod environment;
+mod exclusions;
 mod faults;
 mod files;
 mod gaps;

@@ -112,7 +112,7 @@ fn the_correct_counter_survives_every_kind_of_fault() {
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
     let idle: Vec<_> = FaultKind::DEFAULT.iter().filter(|&&kind| report.fired(kind) == 0).collect();
     assert_eq!(idle, [&FaultKind::Loss]);
-    assert!(report.to_string().contains("never fired: datagram loss, datagram duplication\n"));
+    assert!(report.to_string().contains("never fired: datagram loss, datagram duplication, graceful stop\n"));
     assert_eq!(report.to_string().contains("`tokio_unstable` is not set"), !cfg!(tokio_unstable));
 }
 

@@ -5,7 +5,7 @@ use crate::{TIMEOUT, forever, plan, sleep};
 use proofmark_sim::fs::blocking;
 use proofmark_sim::net::{TcpListener, TcpStream};
 use proofmark_sim::signal::unix::{SignalKind, signal};
-use proofmark_sim::{FaultKind, Simulation, signal};
+use proofmark_sim::{FaultKind, Simulation, Verdict, signal};
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
@@ -71,12 +71,44 @@ fn after_a_graceful_stop_destructors_reach_the_files() {
 }
 
 #[test]
-fn a_graceful_stop_kills_a_process_that_does_not_listen() {
+fn a_graceful_stop_of_a_process_that_does_not_listen_counts_as_a_kill() {
     let simulation = crate::simulate(|cluster| {
         cluster.server("a", forever);
         crate::add_idle_client(cluster);
     });
-    let report = simulation.timeout(TIMEOUT).seeds(10).run();
-    assert!(report.fired(FaultKind::GracefulStop) > 0, "{report}");
-    assert!(report.to_string().contains("note: each graceful stop was a kill"), "{report}");
+    let report = simulation.timeout(TIMEOUT).without([FaultKind::Crash, FaultKind::Kill]).seeds(10).run();
+    assert_eq!((report.verdict(), report.fired(FaultKind::GracefulStop)), (Verdict::Ok, 0), "{report}");
+    assert!(report.fired(FaultKind::Kill) > 0 && !report.to_string().contains("was a kill"), "{report}");
+}
+
+#[test]
+fn a_graceful_stop_is_shown_as_a_kill_until_its_process_listens() {
+    let simulation = crate::simulate(|cluster| {
+        cluster.server("a", async || {
+            sleep(30).await;
+            signal::ctrl_c().await
+        });
+        cluster.final_check("the end", || Err("it shows the run".to_owned()));
+        crate::add_idle_client(cluster);
+    });
+    let plan = plan(0, &[("graceful-stop", 10, 20, A), ("graceful-stop", 100, 110, A)]);
+    let report = simulation.timeout(TIMEOUT).replay(&plan).unwrap();
+    assert_eq!([FaultKind::Kill, FaultKind::GracefulStop].map(|kind| report.fired(kind)), [1, 1]);
+    let faults = "\n  kill of a from 10 to 20 ms\n  graceful stop of a from 100 to 110 ms\n";
+    assert!(report.to_string().contains(faults), "{report}");
+
+    // The saved plan must still signal a later version of the program that listens sooner.
+    assert_eq!(report.plan().unwrap().to_json(), plan.to_json());
+}
+
+#[test]
+fn further_runs_stop_a_process_that_listens() {
+    let simulation = crate::simulate(|cluster| {
+        cluster.server("a", signal::ctrl_c);
+        crate::add_idle_client(cluster);
+    });
+    for seed in 0..5 {
+        let report = simulation.clone().timeout(TIMEOUT).seed(seed).seeds(1).run();
+        assert!(report.verdict() == Verdict::Ok && report.fired(FaultKind::GracefulStop) > 0, "{report}");
+    }
 }

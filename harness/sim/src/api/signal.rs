@@ -38,6 +38,9 @@ pub mod unix {
         world::with_host(|world, host| {
             let signals = &mut world.hosts[host].signals;
             signals.handle(kind.0);
+            if signals.of_stop().is_some() {
+                world.faults.note_listener(host, world.now_ms);
+            }
             Ok(Signal { host, awaited: signals.received().is_none().then_some(kind) })
         })
     }

@@ -40,8 +40,8 @@ impl Event {
 
     pub(crate) fn text(&self, run: &Run) -> String {
         let text = match &self.kind {
-            EventKind::FaultStarts(fault) => run.plan.faults[*fault].to_string(),
-            EventKind::FaultEnds(fault) => format!("end of the {}", run.plan.faults[*fault]),
+            EventKind::FaultStarts(fault) => run.actual_fault(*fault).to_string(),
+            EventKind::FaultEnds(fault) => format!("end of the {}", run.actual_fault(*fault)),
             EventKind::Server(Status::Running) => "restarts".to_owned(),
             EventKind::Server(Status::Stopping) => "is asked to stop".to_owned(),
             EventKind::Server(Status::Killed) => "is killed".to_owned(),

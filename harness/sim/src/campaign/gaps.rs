@@ -75,13 +75,11 @@ pub(super) fn of_idle_kinds(simulation: &Simulation, tally: &Tally) -> Vec<(Faul
     let gap_of = |&kind: &FaultKind| {
         let name = kind_name(kind);
         let is_named = simulation.listed.contains(&kind);
-        let reason = if tally.fired(kind) == 0 && (is_named || has_occasion(kind, simulation, tally)) {
-            format!("no `{name}` had an effect")
-        } else if kind == FaultKind::GracefulStop && is_named && !tally.has_listened {
-            NO_LISTENER.to_owned()
-        } else {
+        if tally.fired(kind) > 0 || !(is_named || has_occasion(kind, simulation, tally)) {
             return None;
-        };
+        }
+        let lacks_listener = kind == FaultKind::GracefulStop && !tally.has_listened();
+        let reason = if lacks_listener { NO_LISTENER.to_owned() } else { format!("no `{name}` had an effect") };
         Some((kind, INEFFECTIVE_FAULT.gap_of(&name, reason)))
     };
     if tally.searched == 0 { Vec::new() } else { simulation.kinds.iter().filter_map(gap_of).collect() }
@@ -103,9 +101,9 @@ pub(crate) fn of_machine(has_hooks: bool, sees_raw_calls: fn() -> bool) -> Optio
 }
 
 fn has_occasion(kind: FaultKind, simulation: &Simulation, tally: &Tally) -> bool {
-    use FaultKind::{ClockDrift, ClockJump, Crash, DiscardingSync, FailingDisk, GracefulStop, Kill, Pause};
+    use FaultKind::{ClockDrift, ClockJump, Crash, DiscardingSync, FailingDisk, Kill, Pause};
     match kind {
-        Crash | Kill | GracefulStop | Pause | ClockJump | FaultKind::WallClockJump => true,
+        Crash | Kill | Pause | ClockJump | FaultKind::WallClockJump => true,
         ClockDrift => simulation.timeout_ms.min(simulation.duration_ms() / 4) >= FIRST_DRIFT_MS,
         DiscardingSync if !simulation.kinds.contains(&FailingDisk) => false,
         _ => tally.occasions.contains(&kind),
@@ -118,8 +116,7 @@ pub const GAP_OF_PLATFORM: Option<&str> = match (proofmark_hooks::IS_AVAILABLE, 
     (true, false) => Some(NO_SYSTEM_CALL_TRAP.name),
     (true, true) => None,
 };
-pub(super) const NO_LISTENER: &str =
-    "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`";
+const NO_LISTENER: &str = "each graceful stop was a kill, since no server has listened with `proofmark_sim::signal`";
 /// The time after which a drifting clock has gained its first millisecond.
 const FIRST_DRIFT_MS: u64 = 100;
 

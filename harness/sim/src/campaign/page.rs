@@ -83,7 +83,7 @@ fn spans(run: &Run, shown: &Range<usize>) -> Vec<Span> {
             spans.push(Span { lane, during: start..end, style, label: String::new(), tooltip });
         };
         if let EventKind::FaultStarts(index) = kind {
-            let fault = &run.plan.faults[*index];
+            let fault = run.actual_fault(*index);
             let unended = if fault.kind.has_duration() { Moment::MAX } else { start };
             for lane in (0..run.hosts.len()).filter(|&lane| fault.hosts.contains(&run.hosts[lane])) {
                 add(lane, *fault_ends.get(index).unwrap_or(&unended), Style::Fault, fault.to_string());

@@ -1,10 +1,9 @@
 //! The result of a simulation, and its text.
 
-use crate::campaign::gaps::NO_LISTENER;
 use crate::campaign::run::Run;
 use crate::campaign::statics::FirstRuns;
 use crate::campaign::{page, self_test};
-use crate::kernel::event::{Event, EventKind, Status};
+use crate::kernel::event::Event;
 use crate::kernel::failure::Failure;
 use proofmark_child::internal::gaps::{self, Refusal};
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
@@ -75,7 +74,7 @@ pub(crate) struct Tally {
     operations: Counts,
     /// The number of faults of each enabled kind that changed their run.
     fired: BTreeMap<FaultKind, u64>,
-    /// The kinds of fault of disks and networks that could have changed a run.
+    /// The kinds of fault of disks, networks and signals that could have changed a run.
     pub(crate) occasions: BTreeSet<FaultKind>,
     /// The shapes of the episodes among those faults.
     pub(crate) coverage: Coverage,
@@ -83,8 +82,6 @@ pub(crate) struct Tally {
     aimed: BTreeMap<&'static str, u64>,
     /// The number of steps of each action that the checks of traces have assumed.
     pub(crate) assumed_steps: BTreeMap<String, u64>,
-    /// Whether any process has listened for the signal of a graceful stop.
-    pub(crate) has_listened: bool,
     /// Whether any server has started a thread.
     has_threads: bool,
     /// Whether any run could have had observers, but had none.
@@ -164,6 +161,7 @@ impl Report {
     }
 
     /// Returns the number of faults of a kind that changed their run. A partition that held no message does not count.
+    /// A graceful stop for which no process has listened counts as a kill.
     pub fn fired(&self, kind: FaultKind) -> u64 {
         self.tally.fired(kind)
     }
@@ -272,7 +270,15 @@ impl ShownRun {
         let subject = format!("the run of seed {}", run.plan.seed);
         let mut text = ReportText::new("violated", Some(failure.rule.name()), &subject);
         text.add_lines(&failure.explanation);
-        text.add_plan(&run.plan, self.shrunk_from);
+        let mut plan = run.plan.clone();
+        plan.faults = (0..plan.faults.len()).map(|index| run.actual_fault(index)).collect();
+        text.add_plan(&plan, self.shrunk_from);
+        if !run.killing_stops.is_empty() {
+            text.add_lines([KILLING_STOP]);
+        }
+        if let Some(exclusion) = &run.exclusion {
+            text.add_heading(exclusion);
+        }
         if let Some(focus) = run.focus() {
             // The last messages before a wrong answer rarely explain it, but those before a panic do.
             let recent = if failure.operations.is_empty() { SHOWN_EVENTS } else { 0 };
@@ -312,10 +318,9 @@ impl Tally {
         self.tested += u64::from(!is_saved && !is_vacuous);
         self.occasions.extend(&run.occasions);
         self.operations.add(run.history.operations());
-        for (fault, &has_fired) in run.plan.faults.iter().zip(&run.fired) {
-            *self.fired.entry(fault.kind).or_default() += u64::from(has_fired);
+        for (index, &has_fired) in run.fired.iter().enumerate() {
+            *self.fired.entry(run.actual_kind(index)).or_default() += u64::from(has_fired);
         }
-        self.has_listened |= run.events.iter().any(|event| event.kind == EventKind::Server(Status::Stopping));
         self.has_threads |= run.has_threads;
         self.lacks_observers |= run.lacks_observers;
         self.first_runs.add(run);
@@ -343,6 +348,11 @@ impl Tally {
     /// Returns the number of faults of a kind that changed their run.
     pub(crate) fn fired(&self, kind: FaultKind) -> u64 {
         self.fired.get(&kind).copied().unwrap_or(0)
+    }
+
+    /// Returns whether any process has listened for the signal of a graceful stop.
+    pub(crate) fn has_listened(&self) -> bool {
+        self.occasions.contains(&FaultKind::GracefulStop) || self.fired(FaultKind::GracefulStop) > 0
     }
 
     /// Returns how many more runs must test something. Half of those that the test has asked for suffice.
@@ -405,9 +415,6 @@ impl Tally {
             notes.push(format!("a host has appended to the real {}, which has no faults.", path.display()));
         }
         notes.extend(self.discarded_outside.clone());
-        if !self.has_listened && self.fired(FaultKind::GracefulStop) > 0 {
-            notes.push(format!("{NO_LISTENER}."));
-        }
         if self.lacks_observers {
             notes.push(NO_OBSERVERS.to_owned());
         }
@@ -466,6 +473,7 @@ const MISSING_FLAG: &str = "`tokio_unstable` is not set, so the seed does not de
                             RUSTFLAGS='--cfg tokio_unstable'.";
 const UNSYNCED_NAMES: &str = "A file's name is durable only after a directory sync. If the program may rely on ext4, \
                               call `Simulation::durability(Durability::Ext4)`.";
+const KILLING_STOP: &str = "a graceful stop is shown as a kill if no process listened with `proofmark_sim::signal`";
 const FULL_BUFFER: &str = "This failure needs a write that waits for its reader. If the program may rely on larger \
                            buffers, call `Simulation::socket_buffer`.";
 const NO_OBSERVERS: &str = "the cluster has no observers. If its servers have a leader or a lease, call \

@@ -61,7 +61,11 @@ pub(crate) struct Run {
     may_be_disturbed: bool,
     /// Whether each fault of the plan has changed the run.
     pub(crate) fired: Vec<bool>,
-    /// The kinds of fault of disks and networks that could have changed it.
+    /// The indices of the graceful stops that were kills, since no process listened for their signal.
+    pub(crate) killing_stops: Vec<usize>,
+    /// A sentence with the call that excludes the faults of its shrunk failure.
+    pub(crate) exclusion: Option<String>,
+    /// The kinds of fault of disks, networks and signals that could have changed it.
     pub(crate) occasions: BTreeSet<FaultKind>,
     /// The step of each fault that this run has added to its plan.
     pub(crate) aimed: Vec<&'static str>,
@@ -208,6 +212,8 @@ impl Run {
             is_disturbed: false,
             may_be_disturbed: false,
             fired: Vec::new(),
+            killing_stops: Vec::new(),
+            exclusion: None,
             occasions: BTreeSet::new(),
             aimed: Vec::new(),
             trace: CheckedTrace::default(),
@@ -238,6 +244,8 @@ impl Run {
             run.aimed = take(&mut world.aiming.aimed);
             run.plan.clone_from(&world.faults.plan);
             run.fired = world.faults.injections.iter().map(|fault| fault.has_fired).collect();
+            let killing_stops = world.faults.injections.iter().filter(|fault| fault.is_killing_stop());
+            run.killing_stops = killing_stops.map(|fault| fault.index).collect();
             run.occasions = take(&mut world.faults.occasions);
             run.escape = shared.escape.get().cloned();
             run.discarded = shared.discarded.get().cloned();
@@ -324,6 +332,18 @@ impl Run {
             !self.has_clients || operations.any(|it| it.outcome() == Outcome::Ok && it.completion().time() < Some(end));
         let needs_no_fault = self.plan.faults.is_empty() && !self.lacks_faults;
         self.checked.is_vacuous() || !(needs_no_fault || is_tested && self.fired.contains(&true))
+    }
+
+    /// Returns the kind as which the fault with this index is counted and shown. A graceful stop may have been a kill.
+    pub(crate) fn actual_kind(&self, index: usize) -> FaultKind {
+        if self.killing_stops.contains(&index) { FaultKind::Kill } else { self.plan.faults[index].kind }
+    }
+
+    /// Returns the fault with this index, with its [actual kind](Self::actual_kind).
+    pub(crate) fn actual_fault(&self, index: usize) -> Fault {
+        let mut fault = self.plan.faults[index].clone();
+        fault.kind = self.actual_kind(index);
+        fault
     }
 
     pub(crate) fn is_out_of_memory(&self) -> bool {

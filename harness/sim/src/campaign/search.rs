@@ -138,7 +138,7 @@ impl Search<'_> {
             } else {
                 // Some programs use their disks and connections mostly when they stop or recover.
                 let job =
-                    |index, restarts| Job::Added(index, Some(self.kinds_for(&idle, restarts, tally.has_listened)));
+                    |index, restarts| Job::Added(index, Some(self.kinds_for(&idle, restarts, tally.has_listened())));
                 vec![job(first, false), job(first + 1, true)]
             };
             drop(tally);

@@ -99,8 +99,9 @@ impl Server {
         }
         if let Some(fault) = world.faults.server_fault(FaultKind::GracefulStop, self.host) {
             fault.has_fired |= status == Status::Running;
+            let index = fault.index;
             return match status {
-                Status::Running => self.ask_to_stop(world),
+                Status::Running => self.ask_to_stop(world, index),
                 Status::Crashed => Status::Killed,
                 down => down,
             };
@@ -110,10 +111,12 @@ impl Server {
         if waits { Status::Exited } else { Status::Running }
     }
 
-    fn ask_to_stop(&mut self, world: &mut World) -> Status {
+    /// Begins the graceful stop that has this index in the plan.
+    fn ask_to_stop(&mut self, world: &mut World, fault: usize) -> Status {
         if !world.hosts[self.host].signals.ask_to_stop(&mut world.wakers) {
             return Status::Killed;
         }
+        world.faults.injections[fault].has_signalled = true;
         self.grace_end_ms = world.now_ms + world.options.grace_ms;
         world.faults.delayed_until_ms = world.faults.delayed_until_ms.max(self.grace_end_ms);
         Status::Stopping

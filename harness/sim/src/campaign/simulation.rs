@@ -4,7 +4,7 @@ use crate::campaign::cluster::Cluster;
 use crate::campaign::report::{Report, ShownRun, Tally};
 use crate::campaign::run::Run;
 use crate::campaign::search::{self, Budget};
-use crate::campaign::{gaps, statics, test};
+use crate::campaign::{exclusion, gaps, statics, test};
 use crate::faults::plans::all_kinds;
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::DEFAULT_SETTINGS;
@@ -434,6 +434,7 @@ impl Simulation {
             statics::diagnose(self, &tally.first_runs, &mut shown.run);
             if shown.other.is_none() {
                 self.advise_on_instants(&mut shown.run);
+                shown.run.exclusion = exclusion::advise(shown, &self.kinds, &tally);
             }
         }
         if !shown.iter().any(ShownRun::is_remarkable) {

@@ -16,7 +16,7 @@ pub(crate) struct Schedule {
     active: Vec<usize>,
     /// The time at which the last message, sync or restart that a fault has delayed is due.
     pub(crate) delayed_until_ms: u64,
-    /// The kinds of fault of disks and networks for which the program has done something that they could affect.
+    /// The kinds of fault of disks, networks and signals that could have affected something that the program has done.
     pub(crate) occasions: BTreeSet<FaultKind>,
     /// The names that the plan can use: the servers, and then the clients.
     pub(super) names: Vec<String>,
@@ -36,6 +36,8 @@ pub(crate) struct Injection {
     peers: Vec<usize>,
     /// Whether it has changed the run.
     pub(crate) has_fired: bool,
+    /// Whether it is a graceful stop whose signal has reached a process that listens.
+    pub(crate) has_signalled: bool,
     /// The state of a fault of disks, by host.
     pub(crate) disks: BTreeMap<usize, FaultState>,
 }
@@ -144,6 +146,13 @@ impl Schedule {
         }
     }
 
+    /// Notes that a host listens for the signal of a graceful stop from now on. If it begins late, stops may miss that.
+    pub(crate) fn note_listener(&mut self, host: usize, now_ms: u64) {
+        if host < self.servers && now_ms < self.plan.duration_ms / 2 {
+            self.occasions.insert(FaultKind::GracefulStop);
+        }
+    }
+
     /// Returns whether no fault is active.
     pub(crate) fn is_calm(&self) -> bool {
         self.active.is_empty()
@@ -183,8 +192,18 @@ impl Schedule {
         let indices = |hosts: &[String]| (0..self.names.len()).filter(|&it| hosts.contains(&self.names[it])).collect();
         let (hosts, peers) = (indices(hosts), indices(peers));
         self.injections[index..].iter_mut().for_each(|later| later.index += 1);
-        let disks = BTreeMap::new();
-        let injection = Injection { index, kind, start_ms, end_ms, amount_ms, hosts, peers, has_fired: false, disks };
+        let injection = Injection {
+            index,
+            kind,
+            start_ms,
+            end_ms,
+            amount_ms,
+            hosts,
+            peers,
+            has_fired: false,
+            has_signalled: false,
+            disks: BTreeMap::new(),
+        };
         self.injections.insert(index, injection);
     }
 
@@ -198,5 +217,10 @@ impl Injection {
     pub(crate) fn fire(&mut self) -> u64 {
         self.has_fired = true;
         self.amount_ms
+    }
+
+    /// Returns whether it is a graceful stop that has only killed processes, since none of them listened.
+    pub(crate) fn is_killing_stop(&self) -> bool {
+        self.kind == FaultKind::GracefulStop && self.has_fired && !self.has_signalled
     }
 }

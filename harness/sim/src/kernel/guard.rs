@@ -204,7 +204,8 @@ const CHECKING: u64 = 1 << 63;
 /// The multiple of the limit that checks may take.
 const LIMITS_FOR_CHECKS: u32 = 10;
 const AFTER_DISK_ERROR: &str = "Its disk had reported an error. If the program is meant to stop then, return the error \
-                                from the server's function, or exclude `FailingDisk` and `FullDisk`.";
+                                from the server's function, or add \
+                                `.without([FaultKind::FailingDisk, FaultKind::FullDisk])`.";
 const NEEDS_RUNTIME: &str = "A host's runtime has one thread. Call a program that needs its own runtime in \
                              `spawn_blocking`, and let it start that there.";
 /// That of a main thread on Linux. Unoptimised futures need much.

@@ -18,6 +18,11 @@ impl Signals {
         self.handled.insert(signal);
     }
 
+    /// Returns the signal that a graceful stop would send, unless it would kill the process.
+    pub(crate) fn of_stop(&self) -> Option<i32> {
+        [SIGTERM, SIGINT].into_iter().find(|signal| self.handled.contains(signal))
+    }
+
     pub(crate) fn received(&self) -> Option<i32> {
         self.received
     }
@@ -29,7 +34,7 @@ impl Signals {
 
     /// Asks the process to stop, and returns whether it listens. Adds its waiting tasks to `woken`.
     pub(crate) fn ask_to_stop(&mut self, woken: &mut Vec<Waker>) -> bool {
-        self.received = [SIGTERM, SIGINT].into_iter().find(|signal| self.handled.contains(signal));
+        self.received = self.of_stop();
         woken.append(&mut self.wakers);
         self.received.is_some()
     }
