@@ -67,6 +67,9 @@ impl Summary {
         let Options { max_calls, max_threads, .. } = test.options;
         let _ =
             write!(line, "\n  bounds of the small scenarios: `max_calls({max_calls})`, `max_threads({max_threads})`");
+        if test.explorer.shares_thread() {
+            line += UNSEEN_TYPES;
+        }
         for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
             let _ = write!(line, "\n  `{}` returned {}", test.name_of(operation), list(&results(reports, operation)));
             if !test.operations[operation].checks_result {
@@ -319,6 +322,8 @@ fn variant(result: &str) -> &str {
 
 /// The results that usually mean that a call has done nothing.
 const REFUSALS: [&str; 3] = ["None", "Err", "false"];
+const UNSEEN_TYPES: &str =
+    "\n  no switches at std's locks and atomics: if the code uses any, also test it with `Threads::scheduled`";
 const MAX_RESULTS: usize = 6;
 const MAX_RESULT_CHARS: usize = 40;
 

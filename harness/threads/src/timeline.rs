@@ -139,6 +139,9 @@ fn warnings(trace: &Trace) -> Vec<String> {
     if trace.has_doubtful_store {
         warnings.push(DOUBTFUL_STORE.to_owned());
     }
+    if trace.has_doubtful_load || trace.has_doubtful_store {
+        warnings.push(SECOND_OPINION.to_owned());
+    }
     warnings
 }
 
@@ -150,3 +153,5 @@ const DOUBTFUL_LOAD: &str = "A `SeqCst` load races with a `SeqCst` write here. l
     Rust allows.\nIf the failure disappears with `fence(SeqCst)` around these accesses, it may be a false alarm.";
 const DOUBTFUL_STORE: &str = "Threads use both `store` and a read-modify-write on one atomic here. loom may leave them \
     unordered.\nIf the failure disappears with `swap` instead of `store`, it may be a false alarm.";
+const SECOND_OPINION: &str =
+    "If all accesses are `SeqCst`, test the code with `Threads::scheduled`, which models that ordering exactly.";

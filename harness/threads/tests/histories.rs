@@ -24,6 +24,7 @@ fn the_result_states_its_bounds_and_is_the_same_for_any_number_of_processes() {
     assert_eq!(coverage.scenarios, 6 + 6 + 8);
     assert!(coverage.interleavings > coverage.histories);
     assert!(coverage.to_string().contains("with at most 2 preemptions\n  bounds of the small scenarios: `max_calls("));
+    assert!(coverage.to_string().contains("also test it with `Threads::scheduled`"), "{coverage}");
     assert_eq!(counter().max_calls(3).processes(3).assert_ok(), coverage);
 }
 

@@ -191,7 +191,8 @@ fn a_failure_that_depends_on_an_unordered_store_has_a_warning() {
             .operation("add", |counter, _| counter.fetch_add(1, SeqCst))
             .max_calls(2)
     };
-    fails(counter(|counter| counter.store(10, SeqCst)), &["`swap` instead of `store`, it may be a false alarm"]);
+    let advice = ["`swap` instead of `store`, it may be a false alarm", "test the code with `Threads::scheduled`"];
+    fails(counter(|counter| counter.store(10, SeqCst)), &advice);
     counter(|counter| _ = counter.swap(10, SeqCst)).assert_ok();
 }
 
