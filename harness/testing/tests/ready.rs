@@ -5,7 +5,7 @@
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::{Log, Map};
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Bound;
+use std::ops::{Bound, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -71,6 +71,42 @@ fn log(first_kept: fn(u64) -> u64) -> Log<(u64, BTreeMap<u64, Vec<u8>>)> {
         .configure(|driver| driver.sample(STEPS))
 }
 
+/// A map that stores equal values of some sizes only once.
+struct Deduplicating {
+    /// The index of each key's value.
+    keys: BTreeMap<Vec<u8>, usize>,
+    values: Vec<Option<Vec<u8>>>,
+    sizes: Range<usize>,
+    counts_references: bool,
+}
+
+impl Deduplicating {
+    fn new(sizes: Range<usize>, counts_references: bool) -> Self {
+        Self { keys: BTreeMap::new(), values: Vec::new(), sizes, counts_references }
+    }
+
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.remove(key);
+        let equal = self.values.iter().position(|other| other.as_deref() == Some(value));
+        let index = equal.filter(|_| self.sizes.contains(&value.len())).unwrap_or(self.values.len());
+        if index == self.values.len() {
+            self.values.push(Some(value.to_vec()));
+        }
+        self.keys.insert(key.to_vec(), index);
+    }
+
+    fn remove(&mut self, key: &[u8]) {
+        let Some(index) = self.keys.remove(key) else { return };
+        if !(self.counts_references && self.keys.values().any(|&other| other == index)) {
+            self.values[index] = None;
+        }
+    }
+
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.values[*self.keys.get(key)?].clone()
+    }
+}
+
 /// Requires that a test fails with a report that has these parts, and returns the report.
 #[track_caller]
 fn assert_fails<T>(test: impl FnOnce() -> T, parts: &[&str]) -> String {
@@ -133,6 +169,72 @@ fn the_values_show_mistakes_of_encoding() {
         Ok(())
     });
     assert_fails(|| keeps_equal_size.assert_ok(), &["Map diverges", "bytes #2"]);
+}
+
+#[test]
+fn several_keys_get_the_same_value() {
+    for sizes in [1..16, 16..5_000, 65_536..usize::MAX] {
+        let test = |counts_references| {
+            let sizes = sizes.clone();
+            Map::new(move || Ok(Deduplicating::new(sizes.clone(), counts_references)))
+                .put(|map, key, value| Ok(map.put(key, value)))
+                .remove(|map, key| Ok(map.remove(key)))
+                .get(|map, key| Ok(map.get(key)))
+        };
+        assert_fails(|| test(false).assert_ok(), &["Map diverges", " shared bytes)"]);
+        test(true).configure(|driver| driver.sample(STEPS)).assert_ok();
+    }
+}
+
+#[test]
+fn a_shared_value_differs_from_the_others_even_with_one_byte() {
+    for key_size in [1, 2, 8, 300] {
+        map().key_sizes(key_size..=key_size).value_sizes(1..=1).configure(|driver| driver.sample(1_000)).assert_ok();
+    }
+}
+
+#[test]
+fn a_key_gets_its_earlier_value_again() {
+    // The map skips the write of the value that it has last written for a key.
+    let test = |forgets_removed: bool| {
+        Map::new(|| Ok((Tree::new(), Tree::new())))
+            .value_sizes(..=200)
+            .put(|(tree, written), key, value| {
+                if written.insert(key.to_vec(), value.to_vec()).is_none_or(|last| last != value) {
+                    put(tree, key, value);
+                }
+                Ok(())
+            })
+            .remove(move |(tree, written), key| {
+                if forgets_removed {
+                    written.remove(key);
+                }
+                Ok(_ = tree.remove(key))
+            })
+            .get(|(tree, _), key| get(tree, key))
+    };
+    assert_fails(|| test(false).assert_ok(), &["Map diverges", "Remove("]);
+    test(true).configure(|driver| driver.sample(STEPS)).assert_ok();
+}
+
+#[test]
+fn a_log_gets_the_same_entry_twice_in_a_row() {
+    // The log stores each entry with the number of its repetitions.
+    let test = |counts_repetitions: bool| {
+        Log::new(|| Ok(Vec::<(Vec<u8>, usize)>::new()))
+            .entry_sizes(1..=200)
+            .append(move |log, entry| {
+                match log.last_mut() {
+                    Some((last, count)) if last == entry => *count += usize::from(counts_repetitions),
+                    _ => log.push((entry.to_vec(), 1)),
+                }
+                Ok(())
+            })
+            .read(|log| Ok(log.iter().flat_map(|(entry, count)| vec![entry.clone(); *count]).collect()))
+            .configure(|driver| driver.sample(STEPS))
+    };
+    assert_fails(|| test(false).assert_ok(), &["Log diverges"]);
+    test(true).assert_ok();
 }
 
 #[test]

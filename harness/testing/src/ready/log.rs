@@ -21,7 +21,8 @@ use std::time::Duration;
 /// The test needs [`append`](Self::append) and [`read`](Self::read). A queue adds [`pop`](Self::pop), and a log
 /// [`truncate_front`](Self::truncate_front). After each step, `read` must show the model's entries.
 ///
-/// The first entry has the index 0, and each further one the next index. Entries have up to 600,000 bytes.
+/// The first entry has the index 0, and each further one the next index. Entries have up to 600,000 bytes,
+/// and may be equal to earlier ones.
 #[must_use = "call `assert_ok`"]
 pub struct Log<C> {
     store: Store<LogModel, C>,

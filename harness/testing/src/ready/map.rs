@@ -23,6 +23,7 @@ use std::time::Duration;
 /// [`range`](Self::range). After each step, all of those three that the code has must show the model's contents.
 ///
 /// The keys are empty, long, or prefixes of each other, and have zeros and high bytes. Values have up to 600,000 bytes.
+/// A key may get the value that it has or has had, and several keys may have the same value.
 #[must_use = "call `assert_ok`"]
 pub struct Map<C> {
     store: Store<MapModel, C>,
@@ -202,7 +203,8 @@ impl<C: 'static> Map<C> {
             compactions: operations.compact.is_some(),
         };
         let keys = Key::all(key_sizes);
-        let values = Values::new(store.value_sizes, 1);
+        let mut values = Values::new(store.value_sizes, 1);
+        values.add_shared(store.value_sizes, &keys.iter().map(|key| key.bytes()).collect::<Vec<_>>());
         let model = MapModel::new(&keys, &values.all, offer);
 
         let performer = Arc::new(Adapter { operations, keys, values });

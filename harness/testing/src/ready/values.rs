@@ -42,13 +42,18 @@ impl Sizes {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Value {
     size: usize,
-    /// Tells the values of one size apart.
+    /// Tells the values of one size apart. It counts from 1, or is [`SHARED_VERSION`].
     version: u8,
     /// Whether it starts and ends with zeros, as unwritten parts of a file do. Other values have no zero at all.
     has_zeros: bool,
 }
 
 impl Value {
+    /// Returns whether it has the same bytes under each key.
+    pub(super) fn is_shared(self) -> bool {
+        self.version == SHARED_VERSION
+    }
+
     /// Returns the positions of the bytes that are not zero.
     fn noisy_part(self) -> Range<usize> {
         if self.has_zeros { self.size / 4..self.size / 2 } else { 0..self.size }
@@ -60,17 +65,21 @@ impl Debug for Value {
         let zeros = if self.has_zeros { " with zeros" } else { "" };
         match self.size {
             0 => f.write_str("0 bytes"),
+            1 if self.is_shared() => f.write_str("1 shared byte"),
+            size if self.is_shared() => write!(f, "{size} shared bytes"),
             1 => write!(f, "1 byte #{}{zeros}", self.version),
             size => write!(f, "{size} bytes #{}{zeros}", self.version),
         }
     }
 }
 
-/// The values of a test. No two have the same bytes.
+/// The values of a test. No two have the same bytes under one key.
 pub(super) struct Values {
     pub(super) all: Vec<Value>,
     /// Bytes without a zero. Each value is another slice of them.
     noise: Vec<u8>,
+    /// The first byte of each shared value. No other value starts with it under any key.
+    start_of_shared: u8,
 }
 
 impl Values {
@@ -94,12 +103,25 @@ impl Values {
             random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
             ((random >> 56) as u8).max(1)
         });
-        Self { all, noise: noise.collect() }
+        Self { all, noise: noise.collect(), start_of_shared: 0 }
     }
 
-    /// Returns the bytes of a value. They differ between keys, and a log has the empty key.
+    /// Adds values that have the same bytes under all these keys, as code that stores equal data only once needs.
+    pub(super) fn add_shared(&mut self, sizes: Sizes, keys: &[Vec<u8>]) {
+        let is_taken = |byte| keys.iter().any(|key| self.all.iter().any(|&value| start(hash(key), value) == byte));
+        self.start_of_shared = (1..=u8::MAX).find(|&byte| !is_taken(byte)).expect("there are few keys and versions");
+
+        for size in SHARED.map(|size| sizes.nearest(size)) {
+            let value = Value { size, version: SHARED_VERSION, has_zeros: false };
+            if size > 0 && !self.all.contains(&value) {
+                self.all.push(value);
+            }
+        }
+    }
+
+    /// Returns the bytes of a value. They differ between keys unless it is shared, and a log has the empty key.
     pub(super) fn bytes(&self, key: &[u8], value: Value) -> Vec<u8> {
-        let of_key = key.iter().fold(key.len(), |hash, &byte| (31 * hash + usize::from(byte)) % OFFSETS);
+        let of_key = if value.is_shared() { 0 } else { hash(key) };
         let offset = (257 * of_key + 4_099 * usize::from(value.version) + 13 * (value.size % OFFSETS)) % OFFSETS;
         let part = value.noisy_part();
 
@@ -107,7 +129,7 @@ impl Values {
         if !part.is_empty() {
             bytes[part.clone()].copy_from_slice(&self.noise[offset..offset + part.len()]);
             // Even values of one byte must differ.
-            bytes[part.start] = ((of_key + usize::from(value.version)) % 255) as u8 + 1;
+            bytes[part.start] = if value.is_shared() { self.start_of_shared } else { start(of_key, value) };
         }
         bytes
     }
@@ -124,6 +146,15 @@ impl Values {
         let (common, _, nearest) = nearest.max_by_key(|&(common, same_size, _)| (common, same_size)).expect("a value");
         Found::Damaged { size: bytes.len(), nearest, common }
     }
+}
+
+fn hash(key: &[u8]) -> usize {
+    key.iter().fold(key.len(), |hash, &byte| (31 * hash + usize::from(byte)) % OFFSETS)
+}
+
+/// Returns the first byte that is not zero of a value that is not shared.
+fn start(hash_of_key: usize, value: Value) -> u8 {
+    ((hash_of_key + usize::from(value.version)) % 255) as u8 + 1
 }
 
 /// The bytes that the code has returned.
@@ -166,5 +197,8 @@ const SMALL: &[(usize, bool)] = &[
 ];
 /// These overflow a length of 16 bits, fill segments and buffers, and make files grow.
 const LARGE: &[(usize, bool)] = &[(70_000, false), (600_000, false)];
+/// The sizes of the shared values. Code may store only its small values once, or only its large ones.
+const SHARED: [usize; 3] = [10, 4_096, 70_000];
+const SHARED_VERSION: u8 = 0;
 /// Number of places in the noise at which a value can start.
 const OFFSETS: usize = 65_521;

@@ -94,6 +94,41 @@ fn a_batch_must_be_atomic() {
 }
 
 #[test]
+fn a_recovery_meets_keys_with_the_same_value() {
+    // The file has each value once, with its keys.
+    type KeysByValue = BTreeMap<Vec<u8>, Vec<Vec<u8>>>;
+    let test = |restores_all_keys: bool, steps: u64| {
+        let open = move || -> proofmark_testing::driver::Result<Tree> {
+            let mut tree = Tree::new();
+            for (value, keys) in load()? {
+                let keys: Vec<Vec<u8>> = serde_json::from_slice(&keys)?;
+                let restored = if restores_all_keys { keys.len() } else { 1 };
+                tree.extend(keys.into_iter().take(restored).map(|key| (key, value.clone())));
+            }
+            Ok(tree)
+        };
+        Map::new(open)
+            .key_sizes(1..=1)
+            .value_sizes(8..=8)
+            .put(|tree, key, value| {
+                tree.insert(key.to_vec(), value.to_vec());
+                let mut keys_by_value = KeysByValue::new();
+                for (key, value) in tree {
+                    keys_by_value.entry(value.clone()).or_default().push(key.clone());
+                }
+                let encode = |(value, keys)| (value, serde_json::to_vec(&keys).unwrap());
+                Ok(save(&keys_by_value.into_iter().map(encode).collect()).and_then(|()| sync_directory())?)
+            })
+            .scan(|tree| Ok(tree.clone().into_iter().collect()))
+            .configure(move |driver| short(driver).sample(steps))
+            .reopen(open)
+            .without(OTHER_FAULTS)
+    };
+    fails(test(false, 400), &["Map diverges", "8 shared bytes)", "8 shared bytes)"]);
+    assert!(test(true, 32).assert_ok().states > 0);
+}
+
+#[test]
 fn the_long_walk_takes_each_kind_of_action_about_as_often() {
     // The model has far more puts than compactions, and only the long walk has this many steps.
     let test: CrashTest<MapModel, (Tree, usize)> = Map::new(|| Ok((load()?, 0)))
@@ -203,7 +238,7 @@ fn released_entries_do_not_count_towards_the_limit_of_a_log() {
         })
         .read(|log| Ok(log.clone()))
         .truncate_front(|_, _| Ok(()))
-        .configure(|driver| short(driver).sample(1_500))
+        .configure(|driver| driver.sample(1_500).time_limit(Duration::from_secs(10_000)))
         .assert_ok();
     assert!(MAX_APPENDS.load(Ordering::Relaxed) > 128);
 }

@@ -111,9 +111,10 @@ impl Model for MapModel {
     }
 }
 
-/// Returns batches of two to four changes, of which every fourth changes only one key. The last three are empty, fill the
-/// map, and empty it.
+/// Returns batches of two to four changes, of which every fourth changes only one key. The next three are empty, fill the
+/// map, and empty it. The last ones give a shared value to two keys.
 fn batches(keys: &[Key], values: &[Value]) -> Vec<Vec<Change>> {
+    let (shared, values): (Vec<Value>, Vec<Value>) = values.iter().partition(|value| value.is_shared());
     let mut batches = Vec::new();
     for number in 0..BATCHES {
         let change = |position: usize| {
@@ -127,6 +128,9 @@ fn batches(keys: &[Key], values: &[Value]) -> Vec<Vec<Change>> {
     batches.push(Vec::new());
     batches.push(keys.iter().zip(values.iter().cycle()).map(|(&key, &value)| Change::Put(key, value)).collect());
     batches.push(keys.iter().copied().map(Change::Remove).collect());
+    for value in shared {
+        batches.push(vec![Change::Put(keys[0], value), Change::Put(keys[keys.len() / 2], value)]);
+    }
     batches
 }
 
