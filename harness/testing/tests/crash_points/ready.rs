@@ -124,8 +124,9 @@ fn a_recovery_meets_keys_with_the_same_value() {
             .reopen(open)
             .without(OTHER_FAULTS)
     };
-    fails(test(false, 400), &["Map diverges", "8 shared bytes)", "8 shared bytes)"]);
-    assert!(test(true, 32).assert_ok().states > 0);
+    let report = fails(test(false, 400), &["Map diverges", "8 shared bytes)", "8 shared bytes)"]);
+    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    assert!(test(true, 4).pin_file(pin).assert_ok().states > 0);
 }
 
 #[test]
