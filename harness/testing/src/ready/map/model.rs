@@ -111,8 +111,8 @@ impl Model for MapModel {
     }
 }
 
-/// Returns batches of two to four changes, of which every fourth changes only one key. The next three are empty, fill the
-/// map, and empty it. The last ones give a shared value to two keys.
+/// Returns batches of two to four changes, of which every fourth changes only one key. The next three are empty, fill
+/// the map, and empty it. The last ones give a shared value to two keys.
 fn batches(keys: &[Key], values: &[Value]) -> Vec<Vec<Change>> {
     let (shared, values): (Vec<Value>, Vec<Value>) = values.iter().partition(|value| value.is_shared());
     let mut batches = Vec::new();
