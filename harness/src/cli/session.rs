@@ -24,7 +24,6 @@ use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
 /// One run.
-#[expect(clippy::struct_excessive_bools, reason = "each is an independent fact about the run")]
 pub(super) struct Session<'a> {
     pub(super) registry: &'a Arc<Registry>,
     pub(super) global: GlobalArgs,

@@ -58,15 +58,15 @@ impl Scheduler<'_, '_> {
     fn draw_attempt(&mut self) -> Phase {
         let servers = self.world.cluster.servers;
         let size = self.world.cluster.size();
-        let mut side: Vec<_> = (0..servers).collect();
-        self.rng.shuffle(&mut side);
-        side.sort_by_key(|&node| self.is_informed(node));
-        side.truncate(servers / 2 + 1);
+        let mut majority: Vec<_> = (0..servers).collect();
+        self.rng.shuffle(&mut majority);
+        majority.sort_by_key(|&node| self.is_informed(node));
+        majority.truncate(servers / 2 + 1);
 
         let mut clients: Vec<_> = (servers..size).filter(|&node| !self.is_informed(node)).collect();
         self.rng.shuffle(&mut clients);
         clients.truncate(self.rng.usize(1..=size));
-        let active = [clients, side].concat();
+        let active = [clients, majority].concat();
 
         // Before the decision, delays alone can let the attempts overlap.
         let open = if self.world.cluster.decisions > 0 || self.happens(self.rates.partition) {

@@ -92,7 +92,8 @@ fn driver(write: fn() -> Result<()>) -> Driver<Byte, u8> {
                 write()?;
                 replace("/value", value)?;
             }
-            Ok(*stored = value)
+            *stored = value;
+            Ok(())
         })
         .agree(|stored, model| model.equals("value", *stored, |value| *value))
         .walk_steps(0)

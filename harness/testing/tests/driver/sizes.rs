@@ -98,8 +98,8 @@ fn a_state_may_have_ten_thousand_actions() {
 fn each_action_of_a_wide_state_can_be_drawn_and_replayed() {
     let driver = || {
         let model =
-            Machine::new(|_| (0..100).map(Ok).chain([Err(())]).collect(), |(): &(), _: Result<u8, ()>| Some(()));
-        drive!(model).create(|_| Ok(())).walk_steps(2_000)
+            Machine::new(|()| (0..100).map(Ok).chain([Err(())]).collect(), |(): &(), _: Result<u8, ()>| Some(()));
+        drive!(model).create(|()| Ok(())).walk_steps(2_000)
     };
     // Walks draw the kind first.
     let coverage = driver().perform(|(), _, step| step.returns(true, |_| true)).assert_ok();

@@ -123,7 +123,7 @@ struct Disk {
     decided: Option<u64>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 enum Message {
     Prepare(u64),
     Promise(u64, Option<(u64, u64)>),
@@ -134,7 +134,7 @@ enum Message {
 
 impl Paxos {
     fn broadcast(&mut self, message: Message) {
-        self.outbox.extend((0..self.nodes).map(|node| (node, message.clone())));
+        self.outbox.extend((0..self.nodes).map(|node| (node, message)));
     }
 
     fn tick(&mut self) {
@@ -225,7 +225,7 @@ impl Lease {
 fn leases(sends_own_time: bool, has_offsets: bool) -> Nodes<Lease, ()> {
     Nodes::new(
         Network::Datagrams,
-        move |start, _: &mut ()| {
+        move |start, (): &mut ()| {
             let offset = Duration::from_secs(if has_offsets && start.id == 0 { 3_600 } else { 0 });
             Lease { id: start.id, clock: start.clock, offset, end: None, outbox: Vec::new() }
         },

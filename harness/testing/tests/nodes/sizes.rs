@@ -60,8 +60,11 @@ struct Replica {
     id: usize,
     nodes: usize,
     log: Vec<u64>,
-    outbox: Vec<(usize, (Vec<u64>, Vec<u8>))>,
+    outbox: Vec<(usize, Message)>,
 }
+
+/// A log, and further bytes.
+type Message = (Vec<u64>, Vec<u8>);
 
 /// Returns a log whose primary keeps sending it to the others, with this many further bytes in each message.
 fn padded_log(padding: usize, ignores_older_logs: bool) -> Nodes<Replica, Vec<u64>> {
@@ -106,8 +109,8 @@ fn with_memory_cap(cap: u64, test: fn()) {
     let mut command = Command::new("sh");
     command.args(["-c", r#"ulimit -v 2500000 && exec "$0" "$@""#]).arg(env::current_exe().unwrap());
     let output = command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(output.status.success() && text.contains("1 passed"), "{text}");
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(output.status.success() && printed.contains("1 passed"), "{printed}");
 }
 
 const INNER: &str = "PROOFMARK_INNER_TEST";

@@ -61,7 +61,7 @@ impl Registers {
             }
             for cell in cells.unwrap_or_default() {
                 poller.poll().ok()?;
-                let writer = match sources.get(&cell) {
+                let origin = match sources.get(&cell) {
                     Some(&source) => Some(source?),
                     None if cell.value == initial => None,
                     None => {
@@ -69,7 +69,7 @@ impl Registers {
                         break;
                     }
                 };
-                versions.push((number(cell.register), writer));
+                versions.push((number(cell.register), origin));
             }
             readers.extend(versions.iter().map(|&version| (version, reader)));
             reads.push(versions);
