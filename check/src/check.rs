@@ -11,7 +11,7 @@ use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel, Query};
 use crate::results::{Collision, Compared, Comparison, Cut, Outcome, Traversal};
-use crate::runtime::memory::Share;
+use crate::runtime::memory::{self, Share};
 use crate::search::{
     AnyStepper, BreadthFirst, Failed, Lead, Merged, Observed, SearchState, Steady, Stepper, evaluation, in_any_order,
     oracle, symmetry,
@@ -20,6 +20,7 @@ use automatic::Winner;
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
 use std::sync::Arc;
+use std::thread;
 use std::time::Instant;
 
 /// Numbers of states are `u64` and indices are made of them.
@@ -146,7 +147,7 @@ impl Check<'_> {
             refuse_omission(omitted, self.claims)?;
         }
         let search = |table: &Arc<Table>, watch: &dyn Watch| self.search(Some(table), watch, abandoned);
-        let exactly = |known| search_exactly(&search, known, self.watch);
+        let exactly = |known| search_exactly(&search, known, self.options, self.watch);
         // Stateright's search has no levels to sample, so it compares all states.
         if hash_omits.is_none() && (identity != Identity::Fingerprints || engine == Engine::Stateright) {
             return exactly(None);
@@ -236,7 +237,12 @@ impl Check<'_> {
 type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> + 'a;
 
 /// Searches with a table of all states. `known` is the collision that an earlier search has found.
-fn search_exactly(search: &WithTable<'_>, known: Option<Collision>, watch: &dyn Watch) -> Result<Outcome, String> {
+fn search_exactly(
+    search: &WithTable<'_>,
+    known: Option<Collision>,
+    options: &Options,
+    watch: &dyn Watch,
+) -> Result<Outcome, String> {
     let mut table = Arc::new(Table::new(true));
     let mut ended = search(&table, &WhileUsable { table: &table, watch })?;
     if table.may_have_duplicates() {
@@ -263,6 +269,10 @@ fn search_exactly(search: &WithTable<'_>, known: Option<Collision>, watch: &dyn 
         is_equality_partial: table.is_equality_partial(),
         ..Comparison::default()
     };
+    // Freeing many states takes a quarter of the time. But the next search must not find its memory taken.
+    if outcome.distinct > MANY_STATES && options.memory.is_none_or(|limit| memory::resident() < limit / 4) {
+        let _ = thread::Builder::new().spawn(move || drop(table));
+    }
     Ok(outcome)
 }
 
@@ -288,3 +298,6 @@ fn with_stepper<D: Describe>(
     search(&Stepper { model, claims, classes: classes.as_ref() }, of_graph);
     Ok(())
 }
+
+/// Number of states from which a search does not wait until they are freed.
+const MANY_STATES: u64 = 1 << 16;

@@ -15,9 +15,11 @@ use std::time::Instant;
 pub enum Subject {
     /// The search that a test with default settings chooses
     Test,
-    /// Our breadth-first search
+    /// The same with `Config::fingerprints`
+    Fingerprints,
+    /// Our breadth-first search by fingerprints
     BreadthFirst,
-    /// Our depth-first search
+    /// Our depth-first search by fingerprints
     DepthFirst,
     /// Stateright's breadth-first search
     Bfs,
@@ -40,6 +42,7 @@ impl Subject {
     pub fn name(self) -> &'static str {
         match self {
             Subject::Test => "proofmark, as a test",
+            Subject::Fingerprints => "proofmark, as a test by fingerprints",
             Subject::BreadthFirst => "proofmark",
             Subject::DepthFirst => "proofmark, depth first",
             Subject::Bfs => "stateright 0.31 bfs",
@@ -51,7 +54,7 @@ impl Subject {
     pub fn run<M: Checkable>(self, model: M, threads: usize) -> Run {
         let started = Instant::now();
         let processor = processor_seconds();
-        // Stateright's clock stops before its tables are freed, and ours afterwards.
+        // Stateright's clock stops before its tables are freed, and ours afterwards unless it has kept many states.
         let finish = |states| Run {
             states,
             seconds: started.elapsed().as_secs_f64(),
@@ -59,7 +62,9 @@ impl Subject {
             peak_bytes: memory::high_water(),
         };
         match self {
-            Subject::Test | Subject::BreadthFirst | Subject::DepthFirst => finish(ours(model, self, threads)),
+            Subject::Test | Subject::Fingerprints | Subject::BreadthFirst | Subject::DepthFirst => {
+                finish(ours(model, self, threads))
+            }
             Subject::Bfs => finish(model.checker().threads(threads).spawn_bfs().join().unique_state_count() as u64),
             Subject::Dfs => finish(model.checker().threads(threads).spawn_dfs().join().unique_state_count() as u64),
             Subject::Bare => finish(bare::search(&model)),
@@ -69,16 +74,17 @@ impl Subject {
 
 /// Checks all properties. For an `eventually`, that is more work than the peers do, since they find no cycles.
 fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
+    let is_test = matches!(subject, Subject::Test | Subject::Fingerprints);
     let options = Options {
         threads,
         identity: if subject == Subject::Test { Identity::Equality } else { Identity::Fingerprints },
         memory: memory::safe_share(),
-        fail_fast: subject == Subject::Test,
+        fail_fast: is_test,
         depth_first: subject == Subject::DepthFirst,
-        chooses_search: subject == Subject::Test,
-        is_test: subject == Subject::Test,
+        chooses_search: is_test,
+        is_test,
         is_optimised: IS_OPTIMISED,
-        shares_memory: subject == Subject::Test,
+        shares_memory: is_test,
         ..Options::default()
     };
     let outcome = check(&Arc::new(Plain(model)), |_| true, &options, &()).expect("the options fit");
