@@ -20,7 +20,7 @@ use crate::collections::compact;
 use crate::control::{Identity, Options, Watch};
 use crate::large::{self, Part, Plan};
 use crate::model::AnyModel;
-use crate::results::Outcome;
+use crate::results::{Cut, Outcome};
 use digest::Scope;
 use foldhash::quality::FixedState;
 use packed::Packed;
@@ -172,10 +172,13 @@ fn check_packed<A: CheckableActor, C: Send + Sync + 'static, H: CheckableHistory
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
     let outcome = check_as(packed, any, selected, options, watch)?;
-    if outcome.cut.is_none() && options.identity != Identity::Fingerprints && packed.has_merged_parts() {
-        return check_as(actors, any.original(), selected, options, watch);
+    let is_wanted = Cut::is_bound_or_none(outcome.cut.as_ref()) && options.identity != Identity::Fingerprints;
+    if !is_wanted || !packed.has_merged_parts() {
+        return Ok(outcome);
     }
-    Ok(outcome)
+    let mut of_original = check_as(actors, any.original(), selected, options, watch)?;
+    of_original.add_discoveries(outcome);
+    Ok(of_original)
 }
 
 /// Searches an actor model like [`large::search`], and with the same results.

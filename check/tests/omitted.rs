@@ -92,6 +92,21 @@ fn random_walks_go_deeper() {
     }
 }
 
+/// The violations have the depths 422 and 41.
+#[test]
+fn a_limit_on_the_depth_hides_only_the_violations_beyond_it() {
+    let single = Walk { side: 300, is_counted: |place, offset| (place, offset) == ([170, 250], [0, 0]), most: 0 };
+    let several = Walk { side: 4, is_counted: |place, offset| [place, offset] == [[0, 0]; 2], most: 39 };
+    for (walk, depth) in [(single, 422), (several, 41)] {
+        let model = Arc::new(Plain(walk));
+        let within = |depth| {
+            let options = Options { max_depth: Some(depth), ..Options::default() };
+            steps(&check(&model, |_| true, &options, &()).unwrap())
+        };
+        assert_eq!([within(depth - 1), within(depth)], [None, Some(depth as usize - 1)]);
+    }
+}
+
 #[test]
 fn a_variable_that_no_property_needs_is_still_omitted() {
     for outcome in searches(Plain(Walk { side: 60, is_counted: |_, offset| offset == [0, 0], most: u8::MAX })) {

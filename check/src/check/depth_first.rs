@@ -49,9 +49,10 @@ pub(super) fn judge(
     witnessed: Vec<Vec<(&'static str, u64)>>,
     of_graph: &[GraphClaim],
 ) -> Result<Descended, Failed> {
-    let search = descent.finish(cut.is_none());
+    let mut search = descent.finish(cut.is_none());
     // Only a breadth-first search has the path to such a step.
-    if cut.is_none() && !search.of_successors.is_empty() {
+    let hidden = [&mut search.of_successors, &mut search.near_limit].map(std::mem::take);
+    if cut.is_none() && hidden.iter().any(|steps| !steps.is_empty()) {
         return Ok(Err(Lead::Inconclusive));
     }
     let mut observed = Observed::default();

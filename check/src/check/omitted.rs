@@ -11,37 +11,46 @@ use super::Check;
 use crate::control::{Engine, Identity, Options};
 use crate::identity::{Key, Sample};
 use crate::model::{Order, OrderedModel};
-use crate::results::{Finding, Outcome};
+use crate::results::{Cut, Finding, Outcome};
 use crate::runtime::panics::tolerate;
 use crate::search::{BreadthFirst, Observed, SearchState, evaluation};
 use crate::simulate::{Walks, simulate};
-use std::time::Instant;
 
 impl Check<'_> {
-    /// If a complete search has merged states that differ, adds the violations of the properties that seemed to hold.
+    /// If a search has merged states that differ, adds the discoveries that this has hidden.
     pub(super) fn judge_omitted_variables(&self, outcome: &mut Outcome) {
         let has_merged = outcome.comparison.is_equality_partial || outcome.comparison.hash_omits.is_some();
         let is_wanted = self.options.engine == Engine::Native && self.options.identity != Identity::Fingerprints;
-        if !has_merged || !is_wanted || outcome.cut.is_some() {
+        if !has_merged || !is_wanted || !Cut::is_bound_or_none(outcome.cut.as_ref()) {
             return;
         }
 
-        let by_text = self.search_by_text(LEAST_STATES + outcome.distinct / STATES_PER_FURTHER);
-        let is_complete = by_text.as_ref().is_some_and(|by_text| by_text.cut.is_none());
-        add_violations(outcome, by_text);
-        if !is_complete {
-            let walked = self.walk(outcome);
-            add_violations(outcome, walked);
+        if let Some(mut by_text) = self.search_by_text(LEAST_STATES + outcome.distinct / STATES_PER_FURTHER) {
+            let cut = by_text.cut.take();
+            outcome.add_discoveries(by_text);
+            match cut {
+                None => return,
+                Some(Cut::Timeout(_) | Cut::Memory(_) | Cut::Interrupted) => outcome.cut = cut,
+                Some(_) => {}
+            }
+        }
+        // A walk would leave the test's bound.
+        if outcome.cut.is_none()
+            && let Some(walked) = self.walk(outcome)
+        {
+            outcome.cut = walked.cut.clone().filter(|cut| matches!(cut, Cut::Timeout(_) | Cut::Interrupted));
+            outcome.add_discoveries(walked);
         }
     }
 
-    /// Searches so many states, and keeps those apart whose `Debug` texts differ.
+    /// Searches up to so many states, and keeps those apart whose `Debug` texts differ.
     fn search_by_text(&self, states: u64) -> Option<Outcome> {
-        let options = &Options { max_states: Some(states), symmetry: false, ..self.options.clone() };
+        let max_states = Some(self.options.max_states.map_or(states, |limit| limit.min(states)));
+        let options = &Options { max_states, symmetry: false, ..self.options.clone() };
         let search_in = |order| {
             self.once(&mut |stepper, of_graph| {
                 let model = OrderedModel { any: self.any, order };
-                let mut search = SearchState::new(model, Key::Text, self.claims, options, &(), Instant::now());
+                let mut search = SearchState::new(model, Key::Text, self.claims, options, self.watch, self.started);
                 search.sample = Sample::none();
                 let mut breadth = BreadthFirst::new(stepper, search, &[])?;
                 let ended = breadth.run();
@@ -66,21 +75,8 @@ impl Check<'_> {
 
         let walks = Walks { count: Some(WALKS), compares_texts: true, ..Walks::default() };
         let walked =
-            tolerate(|| simulate(self.any.original(), &|name| open.contains(&name), self.options, &walks, &()));
+            tolerate(|| simulate(self.any.original(), &|name| open.contains(&name), self.options, &walks, self.watch));
         Some(walked?.ok()?.outcome)
-    }
-}
-
-/// Takes over the counterexamples of another outcome for the properties that have none.
-fn add_violations(outcome: &mut Outcome, other: Option<Outcome>) {
-    for found in other.into_iter().flat_map(|other| other.properties) {
-        let property = outcome.properties.iter_mut().find(|property| property.name == found.name);
-        if let Some(property) = property
-            && property.counterexample().is_none()
-            && found.counterexample().is_some()
-        {
-            property.finding = found.finding;
-        }
     }
 }
 

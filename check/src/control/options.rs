@@ -28,8 +28,8 @@ pub struct Options {
     pub tolerated: Vec<String>,
     /// The way in which states are told apart.
     pub identity: Identity,
-    /// Whether the search is depth first. That is faster and needs less memory if states own memory on the heap, but
-    /// does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
+    /// Whether the search is depth first. That is faster if states own memory on the heap, and with fingerprints needs
+    /// less memory. But it does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
     /// breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search has the result.
     pub depth_first: bool,
     /// Whether a depth-first search may join the breadth-first one after a few states. The verdict is the same, but a

@@ -155,6 +155,29 @@ impl PropertyOutcome {
     }
 }
 
+impl Cut {
+    /// Returns whether a search with this end has judged all states, or all within a limit on depth or states.
+    pub(crate) fn is_bound_or_none(cut: Option<&Self>) -> bool {
+        matches!(cut, None | Some(Self::Depth(_) | Self::States(_)))
+    }
+}
+
+impl Outcome {
+    /// Takes over the counterexamples and the examples of another search of the same model, where this one has none.
+    pub(crate) fn add_discoveries(&mut self, other: Self) {
+        for found in other.properties {
+            let is_discovery =
+                found.counterexample().is_some() || found.kind == "can" && matches!(found.finding, Finding::Holds);
+            if let Some(property) = self.properties.iter_mut().find(|property| property.name == found.name)
+                && is_discovery
+                && property.counterexample().is_none()
+            {
+                property.finding = found.finding;
+            }
+        }
+    }
+}
+
 impl std::fmt::Display for Cut {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

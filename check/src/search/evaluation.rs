@@ -30,8 +30,11 @@ pub(crate) fn outcome(
     of_behaviours: &[GraphClaim],
     observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
-    if cut.is_none() {
+    if Cut::is_bound_or_none(cut.as_ref()) {
         search.findings.absorb(&mut search.of_successors);
+    }
+    if cut.is_none() {
+        search.findings.absorb(&mut search.near_limit);
     }
     let graph = search.graph.take();
     let mut properties = safety(&search, witnessed, cut.is_none())?;

@@ -44,6 +44,8 @@ pub(crate) struct SearchState<'a> {
     /// The first steps to a state that violates an invariant. They count only if the search ends without expanding
     /// such a state, which shows that the invariant reads a variable that `==` omits.
     pub(crate) of_successors: Findings,
+    /// The same for states that a limit on depth or states may leave out. They count only if the search is complete.
+    pub(crate) near_limit: Findings,
     pub(crate) distinct: u64,
     pub(crate) depth: u64,
     pub(crate) levels: Levels,
@@ -78,6 +80,7 @@ impl<'a> SearchState<'a> {
             findings: Findings::new(claims.len()),
             judges_successors: false,
             of_successors: Findings::new(claims.len()),
+            near_limit: Findings::new(claims.len()),
             distinct: 0,
             depth: 0,
             levels: Levels::default(),
@@ -124,7 +127,8 @@ impl<'a> SearchState<'a> {
     pub(crate) fn take_evidence(&mut self, report: &mut PieceReport) {
         self.findings.absorb(&mut report.of_states);
         self.findings.absorb(&mut report.of_steps);
-        self.of_successors.absorb(&mut report.of_successors);
+        let has_room = self.distinct + report.tally.generated <= self.capacity();
+        if has_room { &mut self.of_successors } else { &mut self.near_limit }.absorb(&mut report.of_successors);
     }
 
     /// Takes over the report of the next piece.

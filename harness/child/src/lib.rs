@@ -1,5 +1,5 @@
-//! Process-level support that the tools share: panic hooks, environment variables, gaps, warnings, progress notes and
-//! child processes.
+//! Process-level support that the tools share: panic hooks, environment variables, gaps, progress notes and child
+//! processes.
 //!
 //! This crate is internal to proofmark: do not depend on it directly.
 //!

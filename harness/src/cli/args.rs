@@ -340,7 +340,7 @@ enum EngineArg {
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct Comparison {
     /// Compare all states with ==, even if the bound keeps only fingerprints or the model's Hash omits variables
-    #[arg(long)]
+    #[arg(long, conflicts_with = "fingerprint")]
     exact: bool,
     /// Keep only a fingerprint of each state, with so many bits: faster and smaller, but a collision can hide a state
     #[arg(long, value_enum, value_name = "BITS")]

@@ -10,7 +10,7 @@ use super::session::{Session, warn_about_comparison};
 use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, interrupt, panics};
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{Identity, Options, Progress, Watch};
+use proofmark_check::{Fingerprint, Identity, Options, Progress, Watch};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links;
 use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
@@ -71,10 +71,12 @@ impl<'a> Plan<'a> {
             link.options.threads = link.options.threads.min(limit);
             link.config = link.config.threads(limit);
         }
-        link.config = match comparison.apply_to(Options::default()).identity {
-            Identity::Equality => link.config,
-            Identity::Exact => link.config.exact(),
-            Identity::Fingerprints => link.config.fingerprints(),
+        let Options { identity, fingerprint, .. } = comparison.apply_to(Options::default());
+        link.config = match (identity, fingerprint) {
+            (Identity::Exact, _) => link.config.exact(),
+            (Identity::Fingerprints, Fingerprint::Bits64) => link.config.fingerprints(),
+            // A driver has no wider fingerprints, and whole states are at least as safe.
+            _ => link.config,
         };
         link
     }

@@ -7,7 +7,7 @@ use proofmark_check::state_text::structured;
 use proofmark_core::{Never, NodeId};
 use proofmark_vocabulary::{
     ActionFairness, Bound, Catalogued, Checkable, Constant, ConstantError, Constants, Describe, Model, Mutant, Scene,
-    Temporal, Value,
+    Temporal, Value, refuse_described,
 };
 use std::any::type_name;
 
@@ -98,6 +98,7 @@ impl<M: PlainModel> Describe for Described<M> {
     }
 
     fn claims(&self) -> Vec<Temporal<Self>> {
+        refuse_described::<M>(M::NAME, "`Described` would hide what it states there. Implement `Catalogued` instead.");
         self.0.properties().iter().map(|p| Temporal::from_property(p, |model: &Self| &model.0)).collect()
     }
 

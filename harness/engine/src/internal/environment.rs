@@ -89,7 +89,7 @@ impl Environment {
 }
 
 impl Pin {
-    /// Returns whether the test ends, now that the pin has passed, and then prints a warning that says so.
+    /// Returns whether the test ends, now that the pin has passed, and then prints a note that says so.
     ///
     /// Only a test that the command names with `--exact` ends. Any other may not be the pin's own, and runs as usual.
     #[must_use]
