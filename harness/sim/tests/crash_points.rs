@@ -39,11 +39,12 @@ fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
     fails(test.without(others), &["after a failed call", "/map.db-wal: fails with EIO, and discards the data"]);
 }
 
-/// Failed calls are tried last, so it has survived all other crashes.
+/// Failed calls are tried last, so it has survived all other crashes. It ignores an error both when it opens the
+/// directory and when it syncs it. The sample shows either first, since all tests share `SQLite`'s random numbers.
 #[test]
-fn sqlite_with_its_journal_fails_if_it_cannot_open_its_directory() {
+fn sqlite_with_its_journal_fails_if_it_cannot_sync_its_directory() {
     let test = test("delete", "EXTRA").without([Fault::RetryAfterKill]);
-    fails(test, &["after a failed call and a crash", "open /: fails with EIO"]);
+    fails(test, &["after a failed call and a crash", " /: fails with EIO"]);
 }
 
 #[test]
