@@ -39,12 +39,13 @@ fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
     fails(test.without(others), &["after a failed call", "/map.db-wal: fails with EIO, and discards the data"]);
 }
 
-/// Failed calls are tried last, so it has survived all other crashes. It ignores an error both when it opens the
-/// directory and when it syncs it. The sample shows either first, since all tests share `SQLite`'s random numbers.
+/// Failed calls are tried last, so it has survived the other crashes. Without torn writes, a crash has so few states
+/// that all are tried. A sample would depend on `SQLite`'s random numbers, which all tests share.
 #[test]
-fn sqlite_with_its_journal_fails_if_it_cannot_sync_its_directory() {
-    let test = test("delete", "EXTRA").without([Fault::RetryAfterKill]);
-    fails(test, &["after a failed call and a crash", " /: fails with EIO"]);
+fn sqlite_with_its_journal_fails_if_it_cannot_open_its_directory() {
+    let others = [FaultKind::TornWrite, FaultKind::Kill, FaultKind::WallClockJump, FaultKind::PauseClient];
+    let test = test("delete", "EXTRA").without(others).states_per_point(64);
+    fails(test, &["after a failed call and a crash", "open /: fails with EIO"]);
 }
 
 #[test]
