@@ -1,6 +1,6 @@
 //! The time to the first counterexample.
 
-use proofmark_check::{Options, check, memory};
+use proofmark_check::{Identity, Options, check, memory};
 use proofmark_vocabulary::Plain;
 use stateright::{Checker, Model, Property};
 use std::sync::Arc;
@@ -48,6 +48,7 @@ impl Bug {
     pub fn seconds_of_test(self) -> f64 {
         let options = Options {
             threads: 1,
+            identity: Identity::Fingerprints,
             fail_fast: true,
             memory: memory::safe_share(),
             is_test: true,
