@@ -29,8 +29,9 @@ pub struct Options {
     /// The way in which states are told apart.
     pub identity: Identity,
     /// Whether the search is depth first. That is faster if states own memory on the heap, and with fingerprints needs
-    /// less memory. But it does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from a
-    /// breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search has the result.
+    /// less memory. But it does not find [the depth](crate::Outcome::depth). A violation still gets a shortest
+    /// counterexample, from a breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search
+    /// has the result.
     pub depth_first: bool,
     /// Whether a depth-first search may join the breadth-first one after a few states. The verdict is the same, but a
     /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
@@ -58,14 +59,14 @@ pub enum Engine {
 /// The way in which a search tells states apart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Identity {
-    /// It keeps all states in memory and compares them with `==`, unless the model declares that its `Hash` omits
-    /// variables on purpose. A search on disk or with several processes uses fingerprints instead.
+    /// Compares all states with `==`, and keeps them in memory. A search uses fingerprints instead if the model
+    /// declares that its `Hash` omits variables, or if it runs on disk or with several processes.
     #[default]
     Equality,
-    /// It compares all states with `==` in spite of such a declaration.
+    /// Compares all states with `==`, even if the model declares that its `Hash` omits variables.
     Exact,
-    /// It keeps only their fingerprints, and compares a sample with `==`. That is faster and needs far less memory,
-    /// but a collision outside the sample hides a state.
+    /// Keeps only the fingerprints of states, and compares a sample with `==`. That is faster and needs far less
+    /// memory, but a collision outside the sample hides a state.
     Fingerprints,
 }
 

@@ -76,7 +76,8 @@ fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connect
         .agree(|database, model| model.equals("lengths", lengths(database)?, BTreeMap::clone))
         .walk_steps(0)
         .reopen(open);
-    // The default settings take minutes, so only deep runs have them.
+    // The default settings take minutes, so only deep runs have them. A test that needs one particular crash state
+    // must raise this sample.
     if is_deep { test } else { test.skip_creation().states_per_point(4) }
 }
 
