@@ -12,7 +12,7 @@ fn main() -> ExitCode {
     if let Some(code) = proofmark_mapping_kv::run_if_child() {
         return code;
     }
-    let added = Added::new(proofmark_ring_cli::commands());
+    let added = Added::new(proofmark_ring::cli::commands());
     let added = added.group("Commands for running the store", proofmark_kv::commands());
     cli::main_with(proofmark::registry, &added, run_added_command)
 }
@@ -20,8 +20,8 @@ fn main() -> ExitCode {
 /// Runs the command that the first argument names, which is not one of the harness.
 fn run_added_command() -> ExitCode {
     let name = std::env::args_os().nth(1).unwrap_or_default();
-    if proofmark_ring_cli::commands().iter().any(|command| name == command.get_name()) {
-        proofmark_ring_cli::main()
+    if proofmark_ring::cli::commands().iter().any(|command| name == command.get_name()) {
+        proofmark_ring::cli::main()
     } else {
         proofmark_kv::main()
     }

@@ -1,8 +1,8 @@
 //! The registry: one row for each model and each system.
 
 use proofmark_harness::registry::Registry;
-use proofmark_mapping_monitors::MonitoredTraces;
 use proofmark_mapping_raft_traces::RaftTraces;
+use proofmark_mapping_services::monitors::MonitoredTraces;
 use proofmark_models::locks;
 use proofmark_models::problems::{
     consensus, mutual_exclusion, ownership, register, replicated_log, transaction_commit, voting,
@@ -44,14 +44,14 @@ pub fn registry() -> Registry {
         .model_entry(failure_detector::row())
         .model_entry(failover::row())
         .system_entry(proofmark_mapping_two_phase_commit::row())
-        .system_entry(proofmark_mapping_two_phase_resources::row())
+        .system_entry(proofmark_mapping_services::two_phase_resources::row())
         .system_entry(proofmark_mapping_lock_table::row())
         .system_entry(proofmark_mapping_raft::row())
         .system_entry(proofmark_mapping_paxos::row())
-        .system_entry(proofmark_mapping_lock_service::row())
-        .system_entry(proofmark_mapping_sharding::row())
-        .system_entry(proofmark_mapping_failure_detector::row())
-        .system_entry(proofmark_mapping_distributed_transactions::row())
+        .system_entry(proofmark_mapping_services::lock_service::row())
+        .system_entry(proofmark_mapping_services::sharding::row())
+        .system_entry(proofmark_mapping_services::failure_detector::row())
+        .system_entry(proofmark_mapping_services::distributed_transactions::row())
         .service_entry(proofmark_mapping_kv::row())
         .service_entry(proofmark_mapping_kv::lock_row())
         .service_entry(proofmark_mapping_kv::shards_row())

@@ -2,6 +2,7 @@
 
 use cargo_metadata::MetadataCommand;
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::process::Command;
 
 /// Cargo compiles a crate again, with all that depends on it, if it has other features.
@@ -31,7 +32,7 @@ fn the_explorer_reuses_the_build_of_the_first_command() {
 fn the_first_command_builds_neither_the_store_nor_a_server() {
     let built = crates("-p quickstart --edges normal,build");
     assert_lacks(&built, STORE_AND_SERVERS);
-    assert_lacks(&built, &["proofmark-testing", "proofmark-nodes", "tokio"]);
+    assert_lacks(&built, &["proofmark-testing", "tokio"]);
 }
 
 #[test]
@@ -42,7 +43,7 @@ fn the_main_tests_build_neither_the_store_nor_a_server() {
 /// Only `--workspace` gives them the features that the simulator needs.
 #[test]
 fn installed_programs_get_neither_the_simulator_nor_a_clock_that_can_be_paused() {
-    let built = crates("-p proofmark -p proofmark-kv -p proofmark-ring-cli --edges normal,build");
+    let built = crates("-p proofmark -p proofmark-kv --edges normal,build");
     assert_lacks(&built, &["proofmark-hooks"]);
 
     let has_test_util = |line: &String| name(line) == "tokio" && line.contains("test-util");
@@ -51,11 +52,12 @@ fn installed_programs_get_neither_the_simulator_nor_a_clock_that_can_be_paused()
 }
 
 #[test]
-fn the_store_and_the_ring_build_no_model_checker() {
-    let built = crates("-p proofmark-kv -p proofmark-ring-cli --edges normal,build");
+fn the_store_and_the_ring_build_nothing_of_the_harness() {
+    let built = crates("-p proofmark-kv -p proofmark-ring --features proofmark-ring/cli --edges normal,build");
     assert!(built.iter().any(|line| name(line) == "proofmark-input"), "{built:#?}");
+    let harness = format!("({}", Path::new(env!("CARGO_MANIFEST_DIR")).join("harness").display());
     for line in &built {
-        assert!(!["stateright", "proofmark-vocabulary", "proofmark-check"].contains(&name(line)), "they build {line}");
+        assert!(name(line) != "stateright" && !line.contains(&harness), "they build {line}");
     }
 }
 
@@ -88,7 +90,7 @@ fn loom_adds_few_crates() {
 fn the_explorer_of_a_test_builds_only_what_it_needs() {
     let built = crates("-p proofmark-testing --features explorer --edges normal,build");
     assert!(count(&built) <= MAX_CRATES + 75, "{built:#?}");
-    assert_lacks(&built, &["proofmark-harness", "proofmark-faults", "proofmark-report"]);
+    assert_lacks(&built, &["proofmark-harness", "proofmark-faults"]);
     assert_lacks(&built, &["cc", "clap", "regex", "utoipa"]);
 }
 

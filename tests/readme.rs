@@ -38,7 +38,7 @@ fn the_readme_has_the_recorded_counts() {
 fn the_transcripts_of_the_guide_to_locks_are_real() {
     if ["naive-lock", "lease-lock", "lock-service"].into_iter().any(scope::includes) {
         // This section runs all mutants of the lock service, as `verify` does.
-        let page = page("models/lock-service/TUTORIAL.md");
+        let page = page("models/src/locks/service/TUTORIAL.md");
         let (without_mutants, _) = page.split_once("## 7. Test the check").expect("the guide has this section");
         if scope::is_deep() {
             return transcripts_are_real(&page);
@@ -133,7 +133,7 @@ fn measurements_and_nothing_else_are_left_open() {
         ("depth 11, 2 ms, 6.6 MiB", "depth 11, [..], [..]"),
         ("in 2 min 3 s", "in [..]"),
         ("  killed  drop-guard  by agreement  at ci, 5 ms", "  killed  drop-guard  by agreement  at ci, [..]"),
-        ("  stated in: models/paxos/src/lib.rs:12", "  stated in: models/paxos/src/lib.rs"),
+        ("  stated in: models/src/paxos.rs:12", "  stated in: models/src/paxos.rs"),
         ("mutants: 54 killed of 54 planted", "mutants: 54 killed of 54 planted"),
         ("$ proofmark check paxos --timeout 5 s", "$ proofmark check paxos --timeout 5 s"),
     ] {

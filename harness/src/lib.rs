@@ -14,6 +14,10 @@
 #![forbid(unsafe_code)]
 
 pub mod cli;
+#[cfg(feature = "distributed")]
+#[doc(hidden)]
+pub mod network;
+pub mod report;
 pub mod testing;
 
 pub use proofmark_check::{actors, memory, verdict};
@@ -24,7 +28,6 @@ pub use proofmark_conform::{
 pub use proofmark_core as node;
 pub use proofmark_explore as explore;
 pub use proofmark_registry::{corpus, mutants, replay, service, store};
-pub use proofmark_report as report;
 pub use proofmark_vocabulary as vocabulary;
 /// For messages and records in a crate that does not depend on serde: `#[serde(crate = "proofmark_harness::serde")]`.
 pub use serde;

@@ -24,6 +24,7 @@ pub use proofmark_engine::{drive, driver};
 
 use crate::cli::human;
 use crate::cli::trace::MOST_STATES;
+use crate::report::format::{self, link_option};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
@@ -38,7 +39,6 @@ use proofmark_engine::internal::verdict;
 use proofmark_export::write_trace_page;
 use proofmark_registry::trace::{case_for, follow, open};
 use proofmark_registry::{ModelEntry, Registry, SystemEntry};
-use proofmark_report::format::{self, link_option};
 use proofmark_vocabulary::{Catalogued, Describe, Profile};
 use std::fmt::Write as _;
 use std::path::Path;

@@ -41,30 +41,22 @@
 
 #![forbid(unsafe_code)]
 
-/// Models of locks: two naive ones that fail, a lease, a replicated lock service, and an in-process lock table.
-pub mod locks {
-    pub use proofmark_model_lease_lock as lease;
-    pub use proofmark_model_lock_service as service;
-    pub use proofmark_model_lock_table as table;
-    pub use proofmark_model_naive_lock as naive;
-}
+pub mod failover;
+pub mod failure_detector;
+pub mod locks;
+pub mod paxos;
+pub mod paxos_commit;
+pub mod serializable_transactions;
+pub mod sharding;
+mod stories;
+pub mod transactions;
+pub mod two_phase_resources;
 
-pub use proofmark_model_distributed_transactions as transactions;
-pub use proofmark_model_failover as failover;
-pub use proofmark_model_failure_detector as failure_detector;
 pub use proofmark_model_multi_paxos as multi_paxos;
 pub use proofmark_model_parts::{Few, Map, Small, Word};
-pub use proofmark_model_paxos as paxos;
-pub use proofmark_model_paxos_commit as paxos_commit;
 pub use proofmark_model_problems as problems;
 pub use proofmark_model_raft as raft;
 pub use proofmark_model_raft_rules as raft_rules;
-pub use proofmark_model_serializable_transactions as serializable_transactions;
-pub use proofmark_model_sharding as sharding;
 pub use proofmark_model_single_decree_paxos as single_decree_paxos;
 pub use proofmark_model_two_phase_commit as two_phase;
-pub use proofmark_model_two_phase_resources as two_phase_resources;
-
-mod stories;
-
 pub use stories::STORIES;

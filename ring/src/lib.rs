@@ -29,6 +29,9 @@
 //!
 #![doc = include_str!("README.md")]
 
+#[cfg(feature = "cli")]
+#[doc(hidden)]
+pub mod cli;
 pub mod list;
 
 #[doc(inline)]

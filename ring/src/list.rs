@@ -139,7 +139,7 @@ fn read_format(text: &str, pool: Option<&str>) -> Result<ServerList, ParseError>
 
 /// Returns the text without its byte-order mark, and with LF at the end of each line.
 fn normalize(text: &str) -> Result<String, ParseError> {
-    let mut text = proofmark_text::normalize(text);
+    let mut text = proofmark_input::text::normalize(text);
     if !text.is_empty() && !text.ends_with('\n') {
         text.push('\n');
     }

@@ -2,6 +2,7 @@
 
 mod anchor;
 mod bounded;
+mod commands;
 mod common;
 mod list;
 mod ring;

@@ -66,7 +66,8 @@ impl Line {
 impl Run {
     pub fn read(path: &Path) -> Result<Self> {
         let cannot_read = || format!("cannot read {}", path.display());
-        let text = proofmark_text::decode(&fs::read(path).with_context(cannot_read)?).with_context(cannot_read)?;
+        let text =
+            proofmark_input::text::decode(&fs::read(path).with_context(cannot_read)?).with_context(cannot_read)?;
         let mut run = Self { path: path.to_owned(), ..Self::default() };
         let lines = (1..).zip(text.lines());
         for (number, line) in lines.filter(|(_, line)| !line.trim().is_empty()) {

@@ -1,13 +1,13 @@
 //! The gaps of recorded histories, traces, links and pins.
 
-pub use proofmark_child::internal::gaps::{Accepted, Gap, Kind, Refusal, Spelling};
+pub use proofmark_base::gaps::{Accepted, Gap, Kind, Refusal, Spelling};
 
 /// The gaps of `history`. Each has the verdict of a history that lacks a required observation.
 pub mod history {
     use super::{Gap, Kind};
     use crate::history::Gap as Found;
 
-    proofmark_child::gap_kinds! {
+    proofmark_base::gap_kinds! {
         UNREAD_COUNTER = "unread-counter", Incomplete,
             "Let the clients read the counter, at least once after the last `add`.";
         NO_TRANSFERS = "no-transfers", Incomplete,
@@ -62,7 +62,7 @@ pub mod trace {
     use crate::outcome::ConformVerdict;
     use proofmark_check::text::plural;
 
-    proofmark_child::gap_kinds! {
+    proofmark_base::gap_kinds! {
         ASSUMED_STEP = "assumed-step", Incomplete,
             "The program may have omitted such a step. Record it, if the program can see it.";
         ASSUMPTION = "assumption", Incomplete,
@@ -94,7 +94,7 @@ pub mod link {
     use crate::outcome::{ConformVerdict, Conformance, UNJUDGED};
     use proofmark_check::text::count;
 
-    proofmark_child::gap_kinds! {
+    proofmark_base::gap_kinds! {
         UNJUDGED_STEPS = "unjudged-steps", Incomplete,
             "`Protocol::fitted` found them beyond the model's range. Widen that range, or shift their numbers into it.";
     }
@@ -121,7 +121,7 @@ pub mod link {
 
 /// The gaps of a stored counterexample.
 pub mod pin {
-    proofmark_child::gap_kinds! {
+    proofmark_base::gap_kinds! {
         UNMATCHED_ACTION = "unmatched-action", Incomplete,
             "Rename the action in the file too, or remove the file if the model no longer has it.";
     }

@@ -16,7 +16,7 @@ mod runner;
 pub use child::run as run_here;
 pub use limits::limits;
 #[doc(inline)]
-pub use proofmark_child::internal::panics::{
+pub use proofmark_base::panics::{
     ASSERTIONS, EVIDENCE, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, PanicKind, RACES, evidence_of, undecided,
     unexplained,
 };
@@ -25,8 +25,8 @@ pub use runner::{CaseResult, CaseResults, HistoryError, RecordedHistory, Runner}
 
 use crate::alignment::AlignedRun;
 use foldhash::quality::FixedState;
+use proofmark_base::lock;
 use proofmark_check::internal::compact;
-use proofmark_child::internal::lock;
 use proofmark_vocabulary::Profile;
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{BuildHasher, Hash};

@@ -20,8 +20,8 @@ pub mod store;
 pub mod verdict;
 
 pub use crate::is_optimised;
-pub(crate) use proofmark_child::internal::repeat;
-pub use proofmark_child::internal::{output, set_once};
+pub(crate) use proofmark_base::repeat;
+pub use proofmark_base::{output, set_once};
 
 use crate::Config;
 

@@ -26,7 +26,7 @@ use crate::process::Launch;
 use clock::Clock;
 use disk::{Disk, Scope};
 use faults::{Active, Faults};
-use proofmark_disk::{CrashStates, Settings};
+use proofmark_scenario::disk::{CrashStates, Settings};
 use proofmark_scenario::{Fault, FaultKind, Moment, Plan, Rng};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -243,7 +243,7 @@ impl Machine {
 
 impl Behaviour {
     /// Draws the state that a crash leaves.
-    fn choose(self, states: &CrashStates, rng: &mut Rng) -> proofmark_disk::State {
+    fn choose(self, states: &CrashStates, rng: &mut Rng) -> proofmark_scenario::disk::State {
         let total_loss_percent = if self.reorders { TOTAL_LOSS_PERCENT } else { TOTAL_LOSS_PERCENT_WITHOUT_REORDERING };
         if !self.tears || rng.percent(total_loss_percent) {
             return states.all_lost();

@@ -1,6 +1,6 @@
 //! The plain data of a finished run. All times count from one instant, as do those of the history and the logs.
 
-use proofmark_child::internal::gaps::{Accepted, Gap};
+use proofmark_base::gaps::{Accepted, Gap};
 use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of};
 use proofmark_scenario::{Fault, FaultKind};

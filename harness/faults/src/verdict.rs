@@ -11,7 +11,7 @@ pub(crate) use prefix::allow_prefix;
 use crate::gaps::{MISSING_FAULT, UNUSED_DIRECTORY};
 use crate::progress::Progress;
 use crate::record::{Death, InjectedFault, Record};
-use proofmark_child::internal::gaps::{self, Gap, Refusal};
+use proofmark_base::gaps::{self, Gap, Refusal};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};

@@ -27,7 +27,7 @@ mod value;
 pub use drawing::Drawing;
 pub use formats::Order;
 pub use limits::Limits;
-pub use proofmark_linearizability::{
+pub use proofmark_base::linearizability::{
     Client, Event, History, Linearizability, Obstacle, OperationId, Part, Recording, Sequential, Stuck, Violation,
     linearize, minimise,
 };

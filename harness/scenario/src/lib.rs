@@ -2,7 +2,7 @@
 //!
 //! This crate is internal to proofmark: do not depend on it directly.
 //!
-//! Neither depends on how the system under test is run.
+//! Neither depends on how the system under test is run, and nor does [`disk`], which says what a power loss may leave.
 //!
 //! ```
 //! use proofmark_scenario::{FaultKind, Nemesis, Plan};
@@ -16,6 +16,7 @@
 //! ```
 
 mod aliases;
+pub mod disk;
 mod fault;
 mod kind;
 mod nemesis;

@@ -130,7 +130,7 @@ impl Plan {
         struct Header {
             version: u64,
         }
-        let text = &proofmark_text::normalize(text);
+        let text = &proofmark_input::text::normalize(text);
         let malformed = |error| PlanError(format!("this is not a fault plan: {error}"));
         let Header { version } = serde_json::from_str(text).map_err(malformed)?;
         if !(1..=VERSION).contains(&version) {

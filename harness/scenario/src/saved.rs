@@ -81,7 +81,7 @@ pub fn number(variable: &str) -> Result<Option<u64>, String> {
 /// If the file cannot be read.
 pub fn read(file: &Path) -> Result<String, String> {
     let bytes = fs::read(file).map_err(|error| error.to_string())?;
-    proofmark_text::decode(&bytes).map_err(|error| error.to_string())
+    proofmark_input::text::decode(&bytes).map_err(|error| error.to_string())
 }
 
 /// Returns the file for a plan of the running test, and creates its directory, which git ignores. The name consists of

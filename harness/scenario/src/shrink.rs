@@ -1,7 +1,7 @@
 //! Shrinks a failing plan.
 
 use crate::{Fault, FaultKind, Plan, Traffic};
-use proofmark_shrink::{Attempt, Schedule};
+use proofmark_base::shrink::{Attempt, Schedule};
 use std::ops::Range;
 
 impl Plan {
@@ -63,7 +63,7 @@ struct Shrinker<'a> {
 
 impl Shrinker<'_> {
     fn delete_faults(&mut self) {
-        proofmark_shrink::delete_chunks(self.plan.faults.len(), Schedule::FromWhole, &mut |chunk| {
+        proofmark_base::shrink::delete_chunks(self.plan.faults.len(), Schedule::FromWhole, &mut |chunk| {
             let mut candidate = self.plan.clone();
             candidate.faults.drain(chunk);
             // The deleted faults may have skipped most of their time, which would now have to pass.

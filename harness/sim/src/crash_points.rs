@@ -110,14 +110,14 @@ pub mod internal {
     pub use crate::crash_points::gaps::KINDS;
 
     /// The kinds of gaps that crash points share with simulations.
-    pub const SHARED_KINDS: &[proofmark_child::internal::gaps::Kind] =
+    pub const SHARED_KINDS: &[proofmark_base::gaps::Kind] =
         &[crate::campaign::gaps::DISCARDED_WRITES, crate::campaign::gaps::NO_SYSTEM_CALL_TRAP];
 }
 
 use faults::{Faults, KINDS};
-use proofmark_disk::Durability;
 use proofmark_engine::driver::{Driver, Result};
 use proofmark_engine::internal::link::{Link, Recovery};
+use proofmark_scenario::disk::Durability;
 use proofmark_vocabulary::Checkable;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -67,10 +67,10 @@ pub use api::{fs, net, signal};
 pub use campaign::cluster::{Cluster, Error, Reply};
 pub use campaign::report::{Report, Verdict};
 pub use campaign::simulation::Simulation;
-#[doc(inline)]
-pub use proofmark_disk::Durability;
+pub use proofmark_base::monitors;
 pub use proofmark_history::{self as history, Value};
-pub use proofmark_monitors as monitors;
+#[doc(inline)]
+pub use proofmark_scenario::disk::Durability;
 pub use proofmark_scenario::{Fault, FaultKind, Plan, PlanError, Request, Rng, Traffic, Workload, workload};
 #[cfg(feature = "trace")]
 pub use {proofmark_recorder::Recorder, proofmark_vocabulary as vocabulary};

@@ -15,7 +15,7 @@ mod files;
 mod gaps;
 #[cfg(all(feature = "hooks", target_os = "linux", target_env = "gnu"))]
 mod hooks;
-#[path = "../../../check/tests/imports.rs"]
+#[path = "../../check/tests/imports.rs"]
 mod imports;
 mod no_clients;
 mod pins;

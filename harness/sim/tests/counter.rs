@@ -1,7 +1,7 @@
 //! A durable counter with planted bugs, from the search to the pinned plan.
 
 use crate::TIMEOUT;
-use proofmark_child::internal::output::{END, START};
+use proofmark_base::output::{END, START};
 use proofmark_sim::fs::{self, File};
 use proofmark_sim::history::{Limits, RecordedHistory};
 use proofmark_sim::net::{TcpListener, TcpStream};

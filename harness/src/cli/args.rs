@@ -557,7 +557,7 @@ mod tests {
     #[test]
     fn suggested_commands_select_their_link() {
         for link in Link::OF_CODE {
-            let line = format!("proofmark conform --all {}", proofmark_report::format::link_option(link));
+            let line = format!("proofmark conform --all {}", crate::report::format::link_option(link));
             let Some(Command::Conform(conform)) = Cli::parse_from(line.split(' ')).command else { panic!("{line}") };
             assert_eq!(conform.link, [link]);
         }

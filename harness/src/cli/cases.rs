@@ -5,12 +5,12 @@ use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, plain};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, panics};
+use crate::report::format::{self, count, duration, interleavings, plural};
 use proofmark_conform::interleave::{
     self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
 };
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::{InputError, Registry, SystemEntry};
-use proofmark_report::format::{self, count, duration, interleavings, plural};
 use proofmark_vocabulary::Profile;
 use std::ffi::OsString;
 use std::time::Instant;

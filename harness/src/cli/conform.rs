@@ -7,6 +7,9 @@ use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, cases, drivers, exit, gaps, guided, interrupt, panics, services};
+use crate::report::format::link_option;
+use crate::report::format::{self, count, duration, plural};
+use crate::report::write_atomically;
 use anstyle::Style;
 use proofmark_conform::gaps::{Accepted, Refusal, link};
 use proofmark_conform::interleave::limits;
@@ -17,9 +20,6 @@ use proofmark_input as input;
 use proofmark_input::excerpt::Wrong;
 use proofmark_registry::internal::{driver, has_trace_format};
 use proofmark_registry::{Case, InputError, Registry, SystemEntry};
-use proofmark_report::format::link_option;
-use proofmark_report::format::{self, count, duration, plural};
-use proofmark_report::write_atomically;
 use std::path::Path;
 
 pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {

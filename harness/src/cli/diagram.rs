@@ -1,8 +1,8 @@
 //! Converts a counterexample to a diagram for the report.
 
+use crate::report::html::Diagram;
 use proofmark_explore::{ExplorerState, RequestError};
 use proofmark_export::{MessageView, SceneView, fault_name};
-use proofmark_report::html::Diagram;
 use proofmark_vocabulary::{Fault, Message, Scene};
 
 /// Replays the counterexample with this ID, and returns its diagram.

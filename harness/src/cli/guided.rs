@@ -2,12 +2,12 @@
 
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, panics};
+use crate::report::format::count;
 use proofmark_check::Watch;
 use proofmark_conform::links::{Link, LinkResult, Links, Plan, steps_to_kill};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::names::InputError;
 use proofmark_registry::SystemEntry;
-use proofmark_report::format::count;
 
 /// Checks the runs of a plan's seeds. If the system gains from guidance, a guided search by trace validation
 /// replaces the last quarter of the seeds.

@@ -11,6 +11,8 @@ use super::output::{BAD, DOUBT, GOOD, note, plain};
 use super::session::Session;
 use super::watch::Watcher;
 use super::{CommandResult, Failure, args, exit, interrupt};
+use crate::report::histories::{CheckedHistory, HistoryReport};
+use crate::report::{format, write_atomically};
 use checker::{Checker, Rules};
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_conform::history::{
@@ -18,8 +20,6 @@ use proofmark_conform::history::{
 };
 use proofmark_input::Chunks;
 use proofmark_input::units::parse_positive_duration;
-use proofmark_report::histories::{CheckedHistory, HistoryReport};
-use proofmark_report::{format, write_atomically};
 use reader::Reader;
 use rename::Rename;
 use serde_json::json;

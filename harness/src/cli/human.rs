@@ -2,15 +2,15 @@
 
 use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
+pub(super) use crate::report::format::partly_tested;
+use crate::report::format::{
+    bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
+};
 use anstyle::Style;
 use proofmark_check::Undecided;
 use proofmark_check::verdict::{JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_engine::internal::verdict::{BOUNDARY_ADVICE, incomplete};
 use proofmark_registry::Case;
-pub(super) use proofmark_report::format::partly_tested;
-use proofmark_report::format::{
-    bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
-};
 use proofmark_vocabulary::Value;
 use std::fmt::Write as _;
 

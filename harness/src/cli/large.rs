@@ -9,13 +9,13 @@ use super::output::note;
 use super::session::Session;
 use super::watch::Watcher;
 use super::{CommandResult, Failure, exit};
+use crate::report::format::{bytes, plural};
 #[cfg(feature = "distributed")]
 use processes::connect as connect_processes;
 use proofmark_check::large::{self, Alone, Disk, Network, Part, Plan, Searched};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Compared, Cut, Options, Watch};
 use proofmark_registry::Case;
-use proofmark_report::format::{bytes, plural};
 use std::any::Any;
 
 /// The plan and the processes of large searches.

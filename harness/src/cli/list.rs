@@ -3,12 +3,12 @@
 use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
 use super::{CommandResult, Failure, conform, exit, panics, services};
+use crate::report::format::{count, plural};
 use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_registry::internal::driver;
 use proofmark_registry::{InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
-use proofmark_report::format::{count, plural};
 use proofmark_vocabulary::{Bound, Describe, Domain, Model, Profile, Value};
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;

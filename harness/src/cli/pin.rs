@@ -2,13 +2,13 @@
 
 use super::session::Session;
 use super::{CommandResult, Failure, exit, replay};
+use crate::report::write_atomically;
 use proofmark_registry::corpus::CORPUS;
 use proofmark_registry::internal::file_text;
 use proofmark_registry::internal::pin::NO_VIOLATION;
 use proofmark_registry::internal::unchecked::{failure_of_test, needs_test};
 use proofmark_registry::replay::parse_named;
 use proofmark_registry::store::Saved;
-use proofmark_report::write_atomically;
 use serde_json::json;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;

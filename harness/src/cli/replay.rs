@@ -5,6 +5,8 @@ mod unchecked;
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
 use super::{CommandResult, Failure, behaviour, conform, drivers, exit, gaps, panics, trace};
+use crate::report::file_in_report;
+use crate::report::format;
 use anstyle::Style;
 use proofmark_check::verdict::violation_code;
 use proofmark_conform::gaps::Accepted;
@@ -17,8 +19,6 @@ use proofmark_registry::replay::{
 use proofmark_registry::store::Saved;
 use proofmark_registry::trace::{case_of, system_of};
 use proofmark_registry::{Case, InputError};
-use proofmark_report::file_in_report;
-use proofmark_report::format;
 use serde_json::json;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

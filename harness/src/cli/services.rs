@@ -5,10 +5,10 @@ use super::conform::{Shown, code_of, record_link};
 use super::output::{FAINT, STRONG, note};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
+use crate::report::format::{self, link_option};
 use proofmark_conform::links::Link;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
 use proofmark_registry::{InputError, Registry};
-use proofmark_report::format::{self, link_option};
 use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
 

@@ -1,11 +1,11 @@
 //! `check --simulate`: random walks.
 
 use super::human::Extra;
+use crate::report::format::{count, plural};
 use proofmark_check::simulate::{Simulated, Walks, simulate};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Options, Watch};
 use proofmark_registry::Case;
-use proofmark_report::format::{count, plural};
 
 /// Runs the walks, and judges their results.
 pub(super) fn check(

@@ -4,11 +4,11 @@ use super::args::GlobalArgs;
 use super::output::{DOUBT, FAINT, Output, STRONG, plain};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt};
+use crate::report::size::{Explanation, Table, page};
+use crate::report::write_atomically;
 use proofmark_check::size::{self, Size};
 use proofmark_check::{Cut, Options, panics};
 use proofmark_registry::Case;
-use proofmark_report::size::{Explanation, Table, page};
-use proofmark_report::write_atomically;
 use std::time::Duration;
 
 /// Explains the size of each case. No property is checked, so the exit code is never that of *ok*.

@@ -3,9 +3,9 @@
 
 use super::interrupt;
 use super::output::{BAD, note, plain};
+use crate::report::format::{bytes, count, duration, rate};
 use indicatif::{ProgressBar, ProgressStyle};
 use proofmark_check::{Details, Progress, Watch};
-use proofmark_report::format::{bytes, count, duration, rate};
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
 use std::sync::{Mutex, PoisonError};

@@ -194,15 +194,14 @@ pub mod generated;
 #[cfg(feature = "explorer")]
 #[doc(hidden)]
 pub mod internal;
+#[cfg(feature = "nodes")]
+pub mod nodes;
 pub mod ready;
 
 #[doc(inline)]
 pub use proofmark_check::actors::Actors;
 #[doc(inline)]
 pub use proofmark_engine::{Config, ModelChecker, Summary, check, checker, drive, driver};
-#[cfg(feature = "nodes")]
-#[doc(inline)]
-pub use proofmark_nodes as nodes;
 #[cfg(feature = "sim")]
 pub use proofmark_sim as sim;
 #[cfg(feature = "crash-points")]

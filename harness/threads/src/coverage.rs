@@ -6,8 +6,8 @@ use crate::gaps::{
 };
 use crate::protocol::{Clock, Report, Search, Skip, Summary};
 use crate::test::{Operation, Options, Test};
+use proofmark_base::gaps::Gap;
 use proofmark_check::text::{abridge, all_of, plural};
-use proofmark_child::internal::gaps::Gap;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::{self, Write as _};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};

@@ -3,9 +3,9 @@
 use crate::explorer::{Explorer, STACK_BYTES, Trace};
 use crate::protocol::{Failure, Kind};
 use crate::value;
-use proofmark_child::internal::panic_text::{panic_text, place_of};
-use proofmark_child::internal::panics::{self, PanicKind};
-use proofmark_child::internal::process::message_of;
+use proofmark_base::panic_text::{panic_text, place_of};
+use proofmark_base::panics::{self, PanicKind};
+use proofmark_base::process::message_of;
 use std::any::Any;
 use std::panic::PanicHookInfo;
 

@@ -1,6 +1,6 @@
 //! The kinds of gaps of a test of threads.
 
-proofmark_child::gap_kinds! {
+proofmark_base::gap_kinds! {
     LOWERED_PREEMPTIONS = "lowered-preemptions", Incomplete,
         "Two threads can yield to each other for ever while they spin for a third. Set `max_threads(2)` or \
          `preemptions(1)`, or use the scheduler.";

@@ -4,7 +4,7 @@ use crate::execution::{Outcome, Pass, Record};
 use crate::protocol::{Failure, Kind};
 use crate::specification::{Effect, Specification, State};
 use crate::timeline;
-use proofmark_linearizability::{History, Linearizability, OperationId, Sequential, Stuck, linearize};
+use proofmark_base::linearizability::{History, Linearizability, OperationId, Sequential, Stuck, linearize};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 

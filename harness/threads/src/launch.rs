@@ -6,7 +6,7 @@ use crate::output::Parts;
 use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report};
 use crate::test::Test;
 use crate::timeline::Timeline;
-use proofmark_child::internal::process::{self, Termination};
+use proofmark_base::process::{self, Termination};
 use std::fs::File;
 use std::io;
 

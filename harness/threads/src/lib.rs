@@ -91,7 +91,7 @@ mod value;
 
 pub use builder::Threads;
 pub use coverage::Coverage;
-pub use proofmark_linearizability::Sequential;
+pub use proofmark_base::linearizability::Sequential;
 pub use value::{Call, Value};
 
 /// The items that only proofmark's own crates use.
@@ -102,4 +102,4 @@ pub mod internal {
 
 // Explorers do not see the mutexes of the standard library. They run all their threads on one real thread, so a mutex that
 // threads share must not be held where they can switch.
-use proofmark_child::internal::lock;
+use proofmark_base::lock;

@@ -3,8 +3,8 @@
 use crate::protocol::{Failure, Kind};
 use crate::test::Test;
 use crate::timeline::{Content, Row, Timeline};
-use proofmark_child::internal::panic_text::line_in;
-use proofmark_child::internal::repeat::Repeat;
+use proofmark_base::panic_text::line_in;
+use proofmark_base::repeat::Repeat;
 use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step, read_source};
 use std::collections::{BTreeMap, BTreeSet};
 

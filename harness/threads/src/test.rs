@@ -3,7 +3,7 @@
 use crate::Call;
 use crate::explorer::{Explorer, Probe};
 use crate::pin::Pin;
-use proofmark_child::internal::gaps::Accepted;
+use proofmark_base::gaps::Accepted;
 use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;

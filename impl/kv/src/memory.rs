@@ -1,9 +1,5 @@
 //! The memory that this process can still get.
 
-// A symbolic link to the checker's module, since the store must not depend on the checker.
-#[cfg(target_os = "linux")]
-mod group;
-
 /// The memory that is left, and the limit that leaves the least.
 pub(crate) struct Available {
     pub(crate) bytes: u64,
@@ -17,7 +13,7 @@ pub(crate) fn available() -> Option<Available> {
     use procfs::{Current, Meminfo};
 
     let in_machine = Meminfo::current().ok().and_then(|machine| Some(machine.mem_available? + machine.swap_free));
-    let in_groups = group::available(|path| std::fs::read_to_string(path).ok());
+    let in_groups = proofmark_input::cgroups::available_memory();
     let mapped = Process::myself().and_then(|process| process.stat()).map_or(0, |stat| stat.vsize);
     let in_address_space = rlimit::Resource::AS.get_soft().ok().map(|limit| limit.saturating_sub(mapped));
     let limits = [

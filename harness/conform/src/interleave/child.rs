@@ -1,7 +1,7 @@
 //! The child process: runs one case, and reports the result as one line on standard output.
 
 use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of, origin};
-use proofmark_child::internal::process::{message_of, park_forever, wait_for_stop};
+use proofmark_base::process::{message_of, park_forever, wait_for_stop};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

@@ -4,10 +4,10 @@ use super::child::{ChildReport, End};
 use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT, NO_DEADLOCK};
 use crate::links::in_order;
 use crate::outcome::ConformVerdict;
+use proofmark_base::process::{Output, Termination, describe_exit, is_killed};
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
-use proofmark_child::internal::process::{Output, Termination, describe_exit, is_killed};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -249,8 +249,7 @@ impl Runner {
         progress: &dyn Fn(),
     ) -> Result<Run, String> {
         let command = self.command(system, case, mutant, wanted);
-        let Output { ended, out, err } =
-            proofmark_child::internal::process::run(command, case.limit, interrupted, progress)?;
+        let Output { ended, out, err } = proofmark_base::process::run(command, case.limit, interrupted, progress)?;
         Ok(Run { report: find_report(&out, case.name), ended, err })
     }
 

@@ -1,4 +1,4 @@
-//! The [environment variables](proofmark_child::internal::variables) of a test, with the saved failure that they name.
+//! The [environment variables](proofmark_base::variables) of a test, with the saved failure that they name.
 //!
 //! # Pins
 //! All tests of a command see the same variable, and most saved failures do not name their test. So a tool does this:
@@ -10,12 +10,12 @@
 //!    model adds the test with [`name_test`], and calls [`Pin::passes_in`]. A flaky failure [never ends
 //!    it](Pin::did_not_recur).
 
-pub use proofmark_child::internal::variables::{is_selected_alone, unusable_pin};
+pub use proofmark_base::variables::{is_selected_alone, unusable_pin};
 
 use super::store;
+use proofmark_base::variables::{Variables, ends_after_pin, note_unused};
 use proofmark_check::AnyModel;
 use proofmark_check::counterexample_file::{Saved, current_name};
-use proofmark_child::internal::variables::{Variables, ends_after_pin, note_unused};
 use proofmark_vocabulary::{Describe, Value};
 use std::path::PathBuf;
 use std::time::Duration;

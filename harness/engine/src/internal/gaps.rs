@@ -1,8 +1,8 @@
 //! The kinds of gaps of models and drivers.
 
-pub use proofmark_child::internal::gaps::{Accepted, Gap, Verdict};
+pub use proofmark_base::gaps::{Accepted, Gap, Verdict};
 
-proofmark_child::gap_kinds! {
+proofmark_base::gap_kinds! {
     PARTLY_TESTED = "partly-tested", Incomplete,
         "A behaviour may leave the boundary and never reach the goal. Limit the model by its guards instead.";
 

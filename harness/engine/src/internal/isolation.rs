@@ -6,8 +6,8 @@
 
 use super::output;
 use super::search::in_turn;
-use proofmark_child::internal::panic_text::message_of;
-use proofmark_child::internal::process::{self, Termination};
+use proofmark_base::panic_text::message_of;
+use proofmark_base::process::{self, Termination};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! Behaviours as lines of text that are safe in a terminal and in the log of a CI job.
 
-pub use proofmark_child::internal::terminal::plain;
+pub use proofmark_base::terminal::plain;
 
 use proofmark_check::Step;
 use proofmark_check::steps_text::{Format, UNSTYLED};

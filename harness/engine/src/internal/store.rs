@@ -2,7 +2,7 @@
 
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::{WriteError, write_atomically};
-use proofmark_text::check_parsed_size;
+use proofmark_input::text::check_parsed_size;
 use serde::Serialize;
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -94,7 +94,7 @@ fn read_text(file: &Path) -> Result<String, String> {
         return Err(format!("it is larger than {} MiB", MAX_PIN_BYTES >> 20));
     }
 
-    let text = proofmark_text::decode(&bytes).map_err(|error| error.to_string())?;
+    let text = proofmark_input::text::decode(&bytes).map_err(|error| error.to_string())?;
     check_parsed_size(&text).map_err(|reason| format!("it {reason}"))?;
     Ok(text)
 }

@@ -1,6 +1,6 @@
 // Translates the names of properties in stored links, with the table that the program uses for stored files.
 
-import table from "../../../../check/src/results/renamed_properties.tsv?raw";
+import table from "../../../check/src/results/renamed_properties.tsv?raw";
 
 const RENAMED = new Map(table.split(/\r?\n/).map((line) => line.split("\t") as [string, string]));
 

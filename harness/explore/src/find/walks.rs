@@ -7,9 +7,9 @@ use super::Way;
 use super::matcher::Matcher;
 use crate::loaded::Past;
 use crate::{Budget, WalkGuard};
+use proofmark_base::shrink::{Attempt, Schedule, shrink};
 use proofmark_check::state_space::{Breadth, Edge, StateId, Walk};
 use proofmark_conform::sim::SimRng;
-use proofmark_shrink::{Attempt, Schedule, shrink};
 use proofmark_vocabulary::Scene;
 use std::collections::HashMap;
 

@@ -9,7 +9,7 @@ use axum::extract::{FromRequest, Query, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use proofmark_input as input;
-use proofmark_text::check_parsed_size;
+use proofmark_input::text::check_parsed_size;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

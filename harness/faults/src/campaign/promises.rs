@@ -5,7 +5,7 @@ use crate::record::Record;
 use crate::steps::{Pattern, waits_for_line};
 use crate::verdict::kind;
 use crate::{Report, Test};
-use proofmark_child::internal::gaps::Gap;
+use proofmark_base::gaps::Gap;
 use proofmark_scenario::run::{ANY_STEP, kind_name};
 use proofmark_scenario::{FaultKind, Plan};
 use std::collections::BTreeSet;

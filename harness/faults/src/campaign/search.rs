@@ -8,7 +8,7 @@ use super::triage::{KnownFailures, leave_undecided};
 use crate::gaps::UNCONFIRMED_VIOLATION;
 use crate::verdict::Finding;
 use crate::{Error, Run, Test, Verdict};
-use proofmark_child::internal::gaps::Gap;
+use proofmark_base::gaps::Gap;
 use proofmark_scenario::Plan;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::thread;

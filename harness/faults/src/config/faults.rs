@@ -5,9 +5,9 @@ use super::{MOST_NODES, OwnFault, SHORTEST_DURATION, Test};
 use crate::machine::{CLOCK_KINDS, DISK_KINDS};
 use crate::steps::Pattern;
 use crate::template::Names;
-use proofmark_disk::Durability;
 use proofmark_input::excerpt::Wrong;
 use proofmark_scenario::FaultKind;
+use proofmark_scenario::disk::Durability;
 use proofmark_scenario::run::kind_name;
 use std::time::Duration;
 

@@ -139,7 +139,7 @@ mod tests {
     use super::*;
     use crate::lock;
     use crate::machine::Machine;
-    use proofmark_disk::{Durability, Settings};
+    use proofmark_scenario::disk::{Durability, Settings};
     use proofmark_scenario::{Plan, Rng};
     use std::io::Read;
     use std::process::{Command, Stdio};

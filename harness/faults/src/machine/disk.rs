@@ -1,11 +1,13 @@
 //! Records the changes of a node's directory in the model of a disk, and applies what a crash leaves.
 //!
-//! The node writes to its real files. `proofmark-disk` keeps the bytes that each change replaces, and has all rules.
+//! The node writes to its real files. `proofmark_scenario::disk` keeps the bytes that each change replaces, and has all rules.
 
 use super::file::{File, id_of};
 use super::names::{Change, Copies, Entry};
 use super::space::Reservations;
-use proofmark_disk::{Before, Contents, CrashStates, Id, NameChange, PAGE, Patch, SECTOR, Settings, Stamp, State};
+use proofmark_scenario::disk::{
+    Before, Contents, CrashStates, Id, NameChange, PAGE, Patch, SECTOR, Settings, Stamp, State,
+};
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +21,7 @@ use std::{fs, io, mem};
 pub(super) struct Disk {
     /// Its path, without symbolic links.
     pub(super) root: PathBuf,
-    model: proofmark_disk::Disk,
+    model: proofmark_scenario::disk::Disk,
     /// Invariant: it has each file that is unsynced or mapped in the model.
     files: BTreeMap<Id, File>,
     /// Invariant: it has each directory operation that is unsynced in the model.
@@ -70,7 +72,7 @@ impl Disk {
     pub(super) fn new(root: PathBuf, settings: Settings) -> Self {
         Self {
             root,
-            model: proofmark_disk::Disk::new(settings),
+            model: proofmark_scenario::disk::Disk::new(settings),
             files: BTreeMap::new(),
             names: BTreeMap::new(),
             extents: BTreeMap::new(),
@@ -366,7 +368,7 @@ impl Disk {
         let reader = Reader { files: &files, error: OnceCell::new() };
         let states = self.model.crash_states(&reader);
         let mut unreported: BTreeSet<_> = self.model.unsynced_files().collect();
-        self.model = proofmark_disk::Disk::new(self.model.settings());
+        self.model = proofmark_scenario::disk::Disk::new(self.model.settings());
         if let Some(error) = reader.error.into_inner() {
             return Err(error);
         }

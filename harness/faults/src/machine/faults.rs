@@ -1,7 +1,7 @@
 //! The active faults of a machine, and the calls that they delay or fail.
 
 use super::CLOCK_KINDS;
-use proofmark_disk::Space;
+use proofmark_scenario::disk::Space;
 use proofmark_scenario::{Fault, FaultKind, Rng};
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,6 +1,6 @@
 //! A file of a node, which we read before each change and patch after a crash.
 
-use proofmark_disk::{Id, Patch, Stamp};
+use proofmark_scenario::disk::{Id, Patch, Stamp};
 use std::ops::Range;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};

@@ -5,7 +5,7 @@
 
 use super::file::{id_of, link_to};
 use super::space::used_bytes;
-use proofmark_disk::{Id, Name, NameChange, Object};
+use proofmark_scenario::disk::{Id, Name, NameChange, Object};
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, Timespec, Timestamps};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;

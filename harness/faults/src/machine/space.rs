@@ -1,7 +1,7 @@
 //! Finds the parts of a file that have no blocks, and so need space on a full disk.
 
 use super::disk::{Disk, Edit};
-use proofmark_disk::Id;
+use proofmark_scenario::disk::Id;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;

@@ -1,11 +1,11 @@
-//! Recording and undoing on real files, without a tracer. `proofmark-disk` tests the rules, and `tests/machine.rs` the
+//! Recording and undoing on real files, without a tracer. `proofmark_scenario::disk` tests the rules, and `tests/machine.rs` the
 //! system calls.
 
 use super::disk::{Disk, Edit, Scope};
 use super::file::id_of;
 use super::names::Entry;
-use proofmark_disk::{Durability, Id, SECTOR, Settings};
 use proofmark_scenario::Rng;
+use proofmark_scenario::disk::{Durability, Id, SECTOR, Settings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};

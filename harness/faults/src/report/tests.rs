@@ -3,7 +3,7 @@
 use super::Report;
 use crate::Verdict;
 use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record, StepCounts};
-use proofmark_child::internal::gaps::{Accepted, Spelling};
+use proofmark_base::gaps::{Accepted, Spelling};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
 use proofmark_scenario::run::{Coverage, Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};

@@ -6,7 +6,7 @@ use crate::machine::Machine;
 use crate::record::{Death, InjectedFault};
 use crate::verdict::seconds;
 use crate::{Error, lock};
-use proofmark_child::internal::gaps::Gap;
+use proofmark_base::gaps::Gap;
 use proofmark_scenario::{Fault, FaultKind, Moment, Rng};
 use std::thread::sleep;
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
 //! Compares drawings with golden samples. `SNAPSHOTS=overwrite cargo test -p proofmark-history drawing` rewrites them;
 //! inspect the new files afterwards.
 
-#[path = "../../../linearizability/src/tests/objects.rs"]
+#[path = "../../../base/src/linearizability/tests/objects.rs"]
 mod objects;
 
 use crate::{Drawing, History, Sequential, linearize};

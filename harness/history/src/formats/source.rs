@@ -4,7 +4,7 @@ use super::edn::Cursor;
 use super::scratch::Scratch;
 use super::{CUT_OFF, End, NOT_TEXT};
 use crate::Limits;
-use proofmark_text::{DecodeError, Decoder};
+use proofmark_input::text::{DecodeError, Decoder};
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Read};
 

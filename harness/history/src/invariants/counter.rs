@@ -10,7 +10,7 @@ mod search;
 use super::{Checker, Indexed, acknowledged_at, sums_before};
 use crate::result::Halt;
 use crate::{Anomaly, Limits};
-use proofmark_shrink::{Attempt, Schedule, shrink};
+use proofmark_base::shrink::{Attempt, Schedule, shrink};
 use search::{Adds, Answered, Effort, Searched};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

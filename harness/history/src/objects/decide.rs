@@ -6,8 +6,8 @@ use super::usage::{Classes, Pending, Precision};
 use super::{Refutation, Step, Verdict, explain, returned};
 use crate::{Event, History, OperationId, Sequential, Stuck, Value};
 use foldhash::fast::FixedState;
-use proofmark_linearizability::internal::{minimise_while, resumable_search};
-use proofmark_shrink::{Attempt, Schedule, shrink};
+use proofmark_base::linearizability::internal::{minimise_while, resumable_search};
+use proofmark_base::shrink::{Attempt, Schedule, shrink};
 use std::collections::HashMap;
 use std::hash::Hash;
 

@@ -18,7 +18,7 @@ mod files;
 mod sockets;
 
 use crate::support;
-use proofmark_shrink::{Attempt, Schedule, shrink};
+use proofmark_base::shrink::{Attempt, Schedule, shrink};
 use proofmark_sim::{Rng, Verdict};
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write};

@@ -15,7 +15,7 @@ pub struct Story {
 impl Story {
     /// Returns the story of a script, as `include_str!` has read it.
     pub fn new(title: &'static str, script: &str) -> Self {
-        Self { title, script: proofmark_text::normalize(script) }
+        Self { title, script: proofmark_input::text::normalize(script) }
     }
 
     /// Returns the name of the script's model, which is empty if it names none.

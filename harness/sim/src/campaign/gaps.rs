@@ -4,12 +4,12 @@ use crate::campaign::report::Tally;
 use crate::campaign::self_test;
 use crate::campaign::simulation::Simulation;
 use crate::kernel::system;
-use proofmark_child::internal::gaps::Gap;
+use proofmark_base::gaps::Gap;
 use proofmark_scenario::FaultKind;
 use proofmark_scenario::run::kind_name;
 use std::path::Path;
 
-proofmark_child::gap_kinds! {
+proofmark_base::gap_kinds! {
     ASSUMED_STEP = "assumed-step", Incomplete,
         "Record these steps. If the program records every step, call `Cluster::trace_without_assumed_steps`.";
     DISCARDED_WRITES = "discarded-writes", Incomplete,

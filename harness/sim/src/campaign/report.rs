@@ -5,7 +5,7 @@ use crate::campaign::statics::FirstRuns;
 use crate::campaign::{page, self_test};
 use crate::kernel::event::Event;
 use crate::kernel::failure::Failure;
-use proofmark_child::internal::gaps::{self, Refusal};
+use proofmark_base::gaps::{self, Refusal};
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
 use proofmark_scenario::{FaultKind, Plan};
 use std::backtrace::BacktraceStatus;

@@ -253,7 +253,7 @@ impl Run {
             run.real_log = world.real_logs.first().cloned();
             let has_lost_name = run.events.iter().any(|it| matches!(it.kind, EventKind::Loss { is_name: true, .. }));
             run.needs_synced_names =
-                has_lost_name && world.options.disk.durability == proofmark_disk::Durability::Strict;
+                has_lost_name && world.options.disk.durability == proofmark_scenario::disk::Durability::Strict;
         });
         shared.heartbeat.start_checks();
         run.history = clients.session.borrow_mut().take_history();

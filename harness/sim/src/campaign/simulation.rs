@@ -9,10 +9,10 @@ use crate::faults::plans::all_kinds;
 use crate::kernel::fence::TestFence;
 use crate::kernel::fs::disk::DEFAULT_SETTINGS;
 use crate::kernel::world::Options;
-use proofmark_child::internal::gaps::{Accepted, Gap};
-use proofmark_child::internal::lock;
-use proofmark_child::internal::progress::{self, Pace};
-use proofmark_disk::Durability;
+use proofmark_base::gaps::{Accepted, Gap};
+use proofmark_base::lock;
+use proofmark_base::progress::{self, Pace};
+use proofmark_scenario::disk::Durability;
 use proofmark_scenario::run::Coverage;
 use proofmark_scenario::saved;
 use proofmark_scenario::search::{find_first, processors};
@@ -52,7 +52,7 @@ pub struct Simulation {
     replaced: Vec<FaultKind>,
     /// The size that the test has set, which replaces that of any plan.
     pub(super) socket_buffer: Option<usize>,
-    disk: proofmark_disk::Settings,
+    disk: proofmark_scenario::disk::Settings,
     real_files: Vec<PathBuf>,
     pub(super) pinned: Vec<Plan>,
     pin_seeds: u64,

@@ -3,10 +3,10 @@
 use crate::campaign::cluster::Error;
 use crate::campaign::report::{Report, Verdict};
 use crate::campaign::simulation::{DEFAULT_RUNS, Simulation};
-use proofmark_child::internal::output;
-use proofmark_child::internal::repeat::Repeat;
-use proofmark_child::internal::terminal::plain;
-use proofmark_child::internal::variables::{self, Variables};
+use proofmark_base::output;
+use proofmark_base::repeat::Repeat;
+use proofmark_base::terminal::plain;
+use proofmark_base::variables::{self, Variables};
 use proofmark_scenario::Plan;
 use proofmark_scenario::run::Rule;
 use proofmark_scenario::saved::{self, Requested};

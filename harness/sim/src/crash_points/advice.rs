@@ -8,7 +8,7 @@ use super::report::{Numbers, stage_name};
 use super::search::Search;
 use super::shrink::Shrunk;
 use crate::kernel::fs::call::CallKind;
-use proofmark_child::internal::symbols::short_name;
+use proofmark_base::symbols::short_name;
 use proofmark_engine::internal::link::{Rule, Stage};
 use proofmark_scenario::FaultKind;
 

@@ -5,8 +5,8 @@ use super::host::Recording;
 use super::recorder::{Chance, Place, Point};
 use crate::kernel::fs::disk::{Disk, Loss};
 use proofmark_check::AnyAction;
-use proofmark_disk::{CrashStates, FileOutcome, Lost, SECTOR, State};
 use proofmark_engine::internal::link::{Path, Rule, Stage, Start, Symptom};
+use proofmark_scenario::disk::{CrashStates, FileOutcome, Lost, SECTOR, State};
 use std::iter;
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 
 use crate::kernel::fs::call::{Call, CallFault, CallKind};
 use crate::kernel::fs::disk::Disk;
-use proofmark_disk::{Contents, PAGE};
 use proofmark_scenario::FaultKind;
+use proofmark_scenario::disk::{Contents, PAGE};
 
 /// A fault that [`CrashTest::without`](super::CrashTest::without) can exclude: a whole kind, or a part of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

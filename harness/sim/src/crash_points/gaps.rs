@@ -1,7 +1,7 @@
 //! The kinds of gaps of a test of crash points. Such a test can also have those of its driver, and two of a
 //! simulation.
 
-proofmark_child::gap_kinds! {
+proofmark_base::gap_kinds! {
     UNTRIED_FAULTS = "untried-faults", Incomplete,
         "Raise the `time_limit`, or optimise the code's build. Exclude faults that it need not survive with `without`.";
     PARTLY_JUDGED = "partly-judged", Incomplete,

@@ -14,9 +14,9 @@ use super::test::Test;
 use super::{advice, events, page, pins, report};
 use crate::campaign::statics;
 use proofmark_check::text::duration;
-use proofmark_disk::Durability;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom};
 use proofmark_engine::internal::page::{Page, Section, with_pin_advice};
+use proofmark_scenario::disk::Durability;
 use std::mem;
 use std::time::{Duration, Instant};
 

@@ -2,7 +2,7 @@
 
 use super::failure::Failure;
 use super::host::{Hosts, Trial};
-use proofmark_child::internal::output;
+use proofmark_base::output;
 use proofmark_engine::internal::link::RecoveringLink;
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use super::host::Recording;
 use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
 use super::search::{Pass, Stop, Target};
 use super::test::Test;
-use proofmark_child::internal::progress;
+use proofmark_base::progress;
 use proofmark_engine::internal::link::Path;
 use proofmark_scenario::{FaultKind, Rng};
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use super::failure::{Crash, Failure};
 use super::groups::Filter;
 use super::search::{Search, Stop};
 use super::{Options, shrink};
-use proofmark_disk::Durability;
+use proofmark_scenario::disk::Durability;
 use std::fmt::{self, Display};
 use std::sync::Arc;
 

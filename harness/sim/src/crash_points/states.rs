@@ -1,7 +1,7 @@
 //! Chooses the states of the disk that are tried at a crash point.
 
-use proofmark_disk::{CrashStates, State};
 use proofmark_scenario::Rng;
+use proofmark_scenario::disk::{CrashStates, State};
 use std::iter;
 
 /// The number and the kinds of states that a crash point gets.

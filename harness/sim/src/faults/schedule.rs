@@ -1,7 +1,7 @@
 //! Keeps track of the faults of a plan while it runs.
 
-use proofmark_child::internal::lock;
-use proofmark_disk::Space;
+use proofmark_base::lock;
+use proofmark_scenario::disk::Space;
 use proofmark_scenario::{Fault, FaultKind, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

@@ -3,8 +3,8 @@
 use crate::kernel::failure::{Failure, Moment};
 use crate::kernel::shared::Shared;
 use crate::kernel::world;
-use proofmark_child::internal::panic_hook::{Hook, Recorder, Reliance, catch_with};
-use proofmark_child::internal::panic_text::{message_of, place_of};
+use proofmark_base::panic_hook::{Hook, Recorder, Reliance, catch_with};
+use proofmark_base::panic_text::{message_of, place_of};
 use proofmark_scenario::run::Rule;
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};

@@ -2,10 +2,6 @@
 //!
 //! All runs and tests share the program's memory. So the limit is that of the whole program, as in the checker.
 
-// A symbolic link to the checker's module, since the simulator needs no checker.
-#[cfg(target_os = "linux")]
-mod group;
-
 use proofmark_hooks::outside;
 use std::fs::File;
 use std::io::Read;
@@ -107,7 +103,7 @@ fn read_limits() -> (Option<u64>, Option<u64>) {
     use procfs::{Current, Meminfo};
 
     let in_machine = Meminfo::current().ok().and_then(|machine| machine.mem_available);
-    let in_groups = group::available(|path| std::fs::read_to_string(path).ok());
+    let in_groups = proofmark_input::cgroups::available_memory();
     let limits = Process::myself().and_then(|process| process.limits());
     let address_space = match limits.map(|limits| limits.max_address_space.soft_limit) {
         Ok(LimitValue::Value(bytes)) => Some(bytes),

@@ -3,7 +3,7 @@
 use crate::kernel::event::{Event, EventKind};
 use crate::kernel::guard::Heartbeat;
 use crate::kernel::memory::{self, Gauge};
-use proofmark_child::internal::lock;
+use proofmark_base::lock;
 use proofmark_scenario::Plan;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

@@ -76,7 +76,7 @@ pub(crate) struct TestCode {
 pub(crate) struct Options {
     /// Whether the program must survive a sync that fails.
     pub(crate) syncs_may_fail: bool,
-    pub(crate) disk: proofmark_disk::Settings,
+    pub(crate) disk: proofmark_scenario::disk::Settings,
     /// The most bytes of a connection that are written and not read.
     pub(crate) socket_buffer: usize,
     /// The possible latencies of a sync without faults.

@@ -4,11 +4,11 @@ use crate::cli::conform::{code_of, style_of};
 use crate::cli::output::{STRONG, plain, plain_lines};
 use crate::cli::session::Session;
 use crate::cli::{CommandResult, Failure, behaviour, panics};
+use crate::report::format;
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::internal::driver::{self, Replay, ReplaySummary};
 use proofmark_registry::store::Saved;
-use proofmark_report::format;
 use serde_json::json;
 use std::path::Path;
 

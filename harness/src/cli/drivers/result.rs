@@ -4,6 +4,8 @@ use crate::cli::conform::{self, Shown};
 use crate::cli::output::plain_lines;
 use crate::cli::session::Session;
 use crate::cli::{Failure, interrupt};
+use crate::report::DriverDetails;
+use crate::report::format::{self, count, duration, plural};
 use proofmark_check::source_location::Place;
 use proofmark_check::verdict;
 use proofmark_conform::links;
@@ -11,8 +13,6 @@ use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_engine::driver::Coverage;
 use proofmark_engine::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
 use proofmark_registry::internal::driver;
-use proofmark_report::DriverDetails;
-use proofmark_report::format::{self, count, duration, plural};
 use serde_json::json;
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! Makes a valid history undecided if it has gaps that the user has not accepted.
 
+use crate::report::format::capitalised;
 use proofmark_conform::gaps::{self, Accepted, Gap};
 use proofmark_conform::history::{CheckResult, HistoryError, RecordedHistory, Validity};
-use proofmark_report::format::capitalised;
 
 /// Judges the gaps of a result. `check` checks another history in the same way.
 pub(super) fn judge(

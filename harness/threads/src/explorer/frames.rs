@@ -1,6 +1,6 @@
 //! Reads the text of a backtrace. Stable Rust has no other access to its frames.
 
-use proofmark_child::internal::symbols::short_name;
+use proofmark_base::symbols::short_name;
 
 /// A function in a backtrace.
 pub(super) struct Frame {

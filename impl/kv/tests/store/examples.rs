@@ -19,7 +19,7 @@ async fn the_last_step_of_the_guide_works_as_written() {
     if Command::new("setsid").args(["pkill", "-V"]).output().await.ok().is_none_or(|output| !output.status.success()) {
         return report_missing("setsid or pkill");
     }
-    let guide = fs::read_to_string(example("../../../models/lock-service/TUTORIAL.md")).unwrap();
+    let guide = fs::read_to_string(example("../../../models/src/locks/service/TUTORIAL.md")).unwrap();
     let (cluster, programs) = (Cluster::start(Protocol::Raft, 1, |_| {}), TempDir::new().unwrap());
     cluster.leader().await;
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_proofmark-kv"), programs.path().join("proofmark-kv")).unwrap();

@@ -1,10 +1,10 @@
 //! Finds the promises of a simulation that its runs have not checked.
 
 use super::plans::{CRASH, CRASH_IN_CALL};
-use proofmark_child::internal::gaps::Gap;
+use proofmark_base::gaps::Gap;
 use std::collections::BTreeSet;
 
-proofmark_child::gap_kinds! {
+proofmark_base::gap_kinds! {
     NO_POWER_LOSS = "no-power-loss", Incomplete,
         "Call `synced(path)` after each sync of a file or directory. Or discard the unsynced writes in \
          `Store::crash`, and set `Store::LOSES_UNSYNCED_WRITES`. See docs/how-to/raft-libraries.md.";

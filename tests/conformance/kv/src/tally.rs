@@ -7,8 +7,8 @@ use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::kv::Protocol;
-use proofmark_mapping_lock_service::LogJudge;
 use proofmark_mapping_paxos::running;
+use proofmark_mapping_services::lock_service::LogJudge;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 

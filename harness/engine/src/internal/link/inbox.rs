@@ -4,8 +4,8 @@
 
 use super::record::{Cause, Fatal};
 use crate::internal::steps::plain_lines;
-use proofmark_child::internal::lock;
-use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
+use proofmark_base::lock;
+use proofmark_base::panic_text::{message_of, place_of, text_of};
 use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,8 +3,8 @@
 use super::divergence::Divergence;
 use super::transcript::{Failure, Rule, TranscriptStep};
 use crate::internal::page::{Compared, Page, Place, Scene, Section, Step, Value};
+use proofmark_base::panic_text::line_in;
 use proofmark_check::internal::OMITTED_STATE;
-use proofmark_child::internal::panic_text::line_in;
 
 impl Divergence {
     /// Describes the run for its page.

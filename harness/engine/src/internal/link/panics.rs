@@ -4,7 +4,7 @@ use super::code::Pending;
 use super::inbox::{Inbox, Origin};
 use super::record::Cause;
 use super::thread_tags;
-use proofmark_child::internal::panic_hook::{Hook, Recorder, catch_with};
+use proofmark_base::panic_hook::{Hook, Recorder, catch_with};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Arc;

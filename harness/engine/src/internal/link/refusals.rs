@@ -3,8 +3,8 @@
 //! `perform` returns the errors of the test's own code too. If the code wrongly accepts an action, and the test then
 //! fails to decode the reply, that looks like a refusal. So the test must name the code's errors.
 
+use proofmark_base::lock;
 use proofmark_check::text::abridge;
-use proofmark_child::internal::lock;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 

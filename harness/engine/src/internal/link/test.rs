@@ -9,10 +9,10 @@ use crate::internal::search::{in_turn, name_in_files, print_reservations};
 use crate::internal::steps::plain_lines;
 use crate::internal::{failure, model_failure};
 use crate::slow_build::SlowBuild;
+use proofmark_base::progress::{Pace, note};
 use proofmark_check::text::{count, duration};
 use proofmark_check::verdict::Judgement;
 use proofmark_check::{Progress, Watch};
-use proofmark_child::internal::progress::{Pace, note};
 use proofmark_vocabulary::Describe;
 
 /// Tests a link as the environment asks, and returns its coverage.

@@ -8,7 +8,7 @@
 //! has caused it. It also belongs to a test if it has ended a thread that one of the test's runs has started.
 
 use super::inbox::{Inbox, is_at_closed_channel, is_channel_error};
-use proofmark_child::internal::panic_text::{message_of, place_of, text_of};
+use proofmark_base::panic_text::{message_of, place_of, text_of};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::PanicHookInfo;

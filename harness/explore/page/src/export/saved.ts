@@ -44,7 +44,7 @@ function firstViolation({ claims }: Case, { steps }: Path, states: readonly Stat
   return null;
 }
 
-/** Returns the text of the file. `check/src/results/counterexample_file.rs` defines its format. */
+/** Returns the text of the file. `harness/check/src/results/counterexample_file.rs` defines its format. */
 export function savedFile(model: Case, { path, states, property, loop }: Behaviour): string {
   const steps = states.map(({ value }, at) => {
     const step = path.steps[at - 1];

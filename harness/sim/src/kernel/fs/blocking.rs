@@ -17,7 +17,7 @@ pub(crate) use file::Open;
 use super::call::{Call, CallKind, SyncScope};
 use super::disk::{Disk, Inode, ROOT};
 use crate::kernel::world::{self, World};
-use proofmark_disk::NameChange;
+use proofmark_scenario::disk::NameChange;
 use std::ffi::OsString;
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};

@@ -2,7 +2,7 @@
 
 use super::blocking;
 use crate::kernel::world;
-use proofmark_child::internal::lock;
+use proofmark_base::lock;
 use std::io::{self, Write as _};
 use std::sync::{Mutex, MutexGuard};
 

@@ -9,7 +9,7 @@ use crate::faults::sync_crashes::SyncCrashes;
 use crate::kernel::event::EventKind;
 use crate::kernel::shared::Shared;
 use crate::kernel::world::Host;
-use proofmark_disk::{PAGE, Space};
+use proofmark_scenario::disk::{PAGE, Space};
 use proofmark_scenario::{FaultKind, Rng};
 use std::any::Any;
 use std::fmt;

@@ -2,7 +2,7 @@
 
 use super::disk::SharedMap;
 use crate::util::hash;
-use proofmark_disk::PAGE;
+use proofmark_scenario::disk::PAGE;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};

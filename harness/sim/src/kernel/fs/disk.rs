@@ -1,6 +1,6 @@
 //! The directories and files of a host.
 //!
-//! A disk keeps only their current state, and records each change in the model of `proofmark-disk`. That model has all
+//! A disk keeps only their current state, and records each change in the model of `proofmark_scenario::disk`. That model has all
 //! rules of durability.
 
 mod crash;
@@ -20,7 +20,7 @@ use super::real::Underlay;
 use crate::kernel::clock;
 use mirrors::{Mirror, Store};
 use model::Model;
-use proofmark_disk::{Before, Durability, Settings, Stamp};
+use proofmark_scenario::disk::{Before, Durability, Settings, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
@@ -96,7 +96,7 @@ pub(super) type SharedMap<K, V> = immutable_chunkmap::map::Map<K, V, 8>;
 impl Disk {
     pub(crate) fn new(settings: Settings) -> Self {
         Self {
-            model: Model::new(proofmark_disk::Disk::new(settings)),
+            model: Model::new(proofmark_scenario::disk::Disk::new(settings)),
             entries: SharedMap::new(),
             nodes: SharedMap::new(),
             last_number: ROOT.number,

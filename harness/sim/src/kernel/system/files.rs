@@ -352,4 +352,4 @@ fn status(host: usize, inode: Inode) -> Status {
 }
 
 /// The unit of the offsets and lengths of `O_DIRECT`.
-const DIRECT_ALIGNMENT: u64 = proofmark_disk::SECTOR;
+const DIRECT_ALIGNMENT: u64 = proofmark_scenario::disk::SECTOR;

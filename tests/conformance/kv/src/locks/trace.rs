@@ -10,7 +10,7 @@ use proofmark_impl::drive::Observer;
 use proofmark_impl::kv::{self, Entry, RaftNode, Store};
 use proofmark_impl::locks::service::{Command, Locks, Request};
 use proofmark_impl::replicated::SessionCommand;
-use proofmark_mapping_lock_service::LogJudge;
+use proofmark_mapping_services::lock_service::LogJudge;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};

@@ -4,7 +4,7 @@ use super::{Answer, Call, Effect, Status, read_words, status_of};
 use crate::machine::disk::{Disk, Edit, Scope};
 use crate::machine::space::used_bytes;
 use nix::libc;
-use proofmark_disk::{Id, PAGE, Stamp};
+use proofmark_scenario::disk::{Id, PAGE, Stamp};
 use proofmark_scenario::{FaultKind, Moment};
 use rustix::fs::{IFlags, ioctl_getflags};
 use std::ops::Range;

@@ -6,8 +6,8 @@ use super::model::{self, Model};
 use super::{Disk, Inode, Node, ROOT, SharedMap};
 use crate::kernel::fs::call::SyncScope;
 use crate::kernel::fs::contents::Contents;
-use proofmark_disk::{CrashStates, Lost, Name, NameChange, Stamp, State};
 use proofmark_scenario::Rng;
+use proofmark_scenario::disk::{CrashStates, Lost, Name, NameChange, Stamp, State};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
@@ -60,7 +60,7 @@ impl Disk {
     /// Records the closed files, and returns a snapshot.
     pub(crate) fn snapshot(&mut self) -> Snapshot {
         self.record_closes();
-        let empty = Model::new(proofmark_disk::Disk::new(self.model.settings()));
+        let empty = Model::new(proofmark_scenario::disk::Disk::new(self.model.settings()));
         Snapshot { files: self.fork_with(empty), model: self.model.snapshot(), stamp: self.stamp() }
     }
 
@@ -152,7 +152,7 @@ impl Disk {
             }
         }
 
-        self.model = Model::new(proofmark_disk::Disk::new(self.model.settings()));
+        self.model = Model::new(proofmark_scenario::disk::Disk::new(self.model.settings()));
         self.removed = SharedMap::new();
         self.synchronous_writes.clear();
     }
@@ -160,7 +160,7 @@ impl Disk {
     /// Returns the changes that one of its [`crash_states`](Self::crash_states) lacks, the oldest first.
     pub(crate) fn losses(&self, states: &CrashStates, state: &State) -> Vec<Loss> {
         let names: BTreeMap<_, _> = self.model.unsynced_names().collect();
-        let describe = |loss: proofmark_disk::Loss| {
+        let describe = |loss: proofmark_scenario::disk::Loss| {
             let path = self.latest_path(loss.file);
             let mut resize = None;
             let phrase = match &loss.what {
@@ -223,7 +223,7 @@ impl Disk {
     }
 }
 
-impl proofmark_disk::Contents for Disk {
+impl proofmark_scenario::disk::Contents for Disk {
     fn length(&self, file: u64) -> u64 {
         self.contents(file).map_or(0, Contents::len)
     }
@@ -247,8 +247,8 @@ const SHOWN_RANGES: usize = 3;
 mod tests {
     use super::Disk;
     use crate::kernel::fs::call::SyncScope;
-    use proofmark_disk::{Durability, Settings};
     use proofmark_scenario::Rng;
+    use proofmark_scenario::disk::{Durability, Settings};
     use std::path::Path;
 
     /// Returns a disk with these unsynced files.

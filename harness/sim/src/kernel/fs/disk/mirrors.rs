@@ -4,8 +4,8 @@
 //! and become writes of whole pages. That must happen before any other use of the file.
 
 use super::Disk;
-use proofmark_disk::{PAGE, Stamp};
 use proofmark_hooks::{create_memory_file, outside};
+use proofmark_scenario::disk::{PAGE, Stamp};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;

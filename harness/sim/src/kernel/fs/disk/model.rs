@@ -6,7 +6,7 @@
 #![cfg_attr(not(feature = "crash-points"), allow(dead_code, reason = "only crash points take snapshots"))]
 
 use super::SharedMap;
-use proofmark_disk::Disk;
+use proofmark_scenario::disk::Disk;
 use std::ops::Deref;
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@ use super::unwritten::Unwritten;
 use super::{Disk, Inode, Name, Node, ROOT};
 use crate::kernel::clock;
 use crate::kernel::fs::contents::Contents;
-use proofmark_disk::{NameChange, Object};
+use proofmark_scenario::disk::{NameChange, Object};
 use std::ffi::{OsStr, OsString};
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 /// The effect of a change on one name.
 struct Edit<'a> {
-    name: &'a proofmark_disk::Name,
+    name: &'a proofmark_scenario::disk::Name,
     before: Option<Object>,
     after: Option<Object>,
 }
@@ -157,7 +157,7 @@ impl Disk {
         self.path_of(number).or_else(|| Some(self.nodes.get(&number)?.path.to_path_buf())).unwrap_or_default()
     }
 
-    fn free_name(&mut self, path: &Path) -> io::Result<proofmark_disk::Name> {
+    fn free_name(&mut self, path: &Path) -> io::Result<proofmark_scenario::disk::Name> {
         self.drop_hidden(path);
         match self.find(path) {
             Ok(_) => Err(ErrorKind::AlreadyExists.into()),
@@ -213,8 +213,8 @@ fn edits(change: &NameChange) -> Vec<Edit<'_>> {
     }
 }
 
-fn in_model((directory, name): Name) -> proofmark_disk::Name {
-    proofmark_disk::Name { directory, name }
+fn in_model((directory, name): Name) -> proofmark_scenario::disk::Name {
+    proofmark_scenario::disk::Name { directory, name }
 }
 
 /// Returns the names on the way from the root, which is also the working directory.

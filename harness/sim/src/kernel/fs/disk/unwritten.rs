@@ -4,7 +4,7 @@
 //! Applications Recover from fsync Failures?*, ATC 2020). A later change makes a page dirty again.
 
 use crate::kernel::fs::contents::Contents;
-use proofmark_disk::{PAGE, Patch};
+use proofmark_scenario::disk::{PAGE, Patch};
 use std::ops::Range;
 use std::sync::Arc;
 

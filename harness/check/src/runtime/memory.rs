@@ -1,0 +1,122 @@
+//! Memory that the process occupies, and that it may occupy.
+
+mod share;
+
+pub(crate) use share::Share;
+use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System};
+
+/// Returns the resident memory of the process in bytes, or 0 if the platform does not report it.
+pub fn resident() -> u64 {
+    #[cfg(target_os = "linux")]
+    if let Some((pages, page_size)) = resident_pages().zip(page_size()) {
+        return pages * page_size;
+    }
+    resident_by_sysinfo()
+}
+
+/// Reads `statm`. A search asks in each round, so the file stays open.
+#[cfg(target_os = "linux")]
+fn resident_pages() -> Option<u64> {
+    use procfs::{FromRead as _, process::StatM};
+    use std::{fs::File, os::unix::fs::FileExt, sync::OnceLock};
+    static STATM: OnceLock<Option<File>> = OnceLock::new();
+    let mut line = [0; 256];
+    let length = STATM.get_or_init(|| File::open("/proc/self/statm").ok()).as_ref()?.read_at(&mut line, 0).ok()?;
+    Some(StatM::from_read(&line[..length]).ok()?.resident)
+}
+
+/// Returns the bytes of a page. `procfs::page_size` would also read the vDSO, which Valgrind unmaps.
+#[cfg(target_os = "linux")]
+fn page_size() -> Option<u64> {
+    const AT_PAGESZ: u64 = 6;
+    static PAGE_SIZE: std::sync::OnceLock<Option<u64>> = std::sync::OnceLock::new();
+    *PAGE_SIZE.get_or_init(|| procfs::process::Process::myself().ok()?.auxv().ok()?.get(&AT_PAGESZ).copied())
+}
+
+/// Returns the peak resident memory of the process in bytes, or the current value if the platform reports no peak.
+pub fn high_water() -> u64 {
+    #[cfg(target_os = "linux")]
+    if let Ok(status) = procfs::process::Process::myself().and_then(|process| process.status())
+        && let Some(kilobytes) = status.vmhwm
+    {
+        return kilobytes * 1024;
+    }
+    resident_by_sysinfo()
+}
+
+/// Bytes that the process can occupy before the machine's memory or the limit of one of its control groups is
+/// exhausted: its present size and what is available. Page cache is available. It is at most half of what `ulimit -v`
+/// and `ulimit -d` allow. `None` if the platform does not report its memory.
+pub fn attainable() -> Option<u64> {
+    let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
+    let machine = System::new_with_specifics(what).ok()?;
+    if machine.total_memory() == 0 {
+        return None;
+    }
+    let available = machine.available_memory().min(available_in_groups().unwrap_or(u64::MAX));
+    let mappable = limit_of_mappings().unwrap_or(u64::MAX);
+    Some((resident() + available).min(mappable / MAPPED_PER_RESIDENT_BYTE))
+}
+
+/// Returns the lower of the limits on the address space and on data. An allocation beyond it aborts the process.
+#[cfg(target_os = "linux")]
+fn limit_of_mappings() -> Option<u64> {
+    use procfs::process::{LimitValue, Process};
+    let limits = Process::myself().ok()?.limits().ok()?;
+    let bytes = |limit| match limit {
+        LimitValue::Value(bytes) => Some(bytes),
+        LimitValue::Unlimited => None,
+    };
+    [limits.max_address_space.soft_limit, limits.max_data_size.soft_limit].into_iter().filter_map(bytes).min()
+}
+
+#[cfg(not(target_os = "linux"))]
+fn limit_of_mappings() -> Option<u64> {
+    None
+}
+
+#[cfg(target_os = "linux")]
+fn available_in_groups() -> Option<u64> {
+    proofmark_input::cgroups::available_memory()
+}
+
+#[cfg(not(target_os = "linux"))]
+fn available_in_groups() -> Option<u64> {
+    None
+}
+
+/// The default of `--memory`: so much that the kernel's killer never acts before the search ends as
+/// *incomplete*.
+pub fn safe_share() -> Option<u64> {
+    attainable().map(safe_share_of)
+}
+
+fn safe_share_of(attainable: u64) -> u64 {
+    attainable / 100 * SAFE_PERCENT
+}
+
+fn resident_by_sysinfo() -> u64 {
+    let me = Pid::from_u32(std::process::id());
+    let Ok(mut system) = System::new() else { return 0 };
+    let what = ProcessRefreshKind::nothing().with_memory();
+    system.refresh_processes_specifics(ProcessesToUpdate::Some(&[me]), false, what);
+    system.process(me).map_or(0, sysinfo::Process::memory)
+}
+
+const SAFE_PERCENT: u64 = 80;
+
+/// A growing vector maps twice what it holds, and each thread maps a stack and a heap. The present size of the mappings
+/// is no better guide, since an allocator may map a gigabyte in advance.
+const MAPPED_PER_RESIDENT_BYTE: u64 = 2;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_process_occupies_something_and_no_more_than_it_may() {
+        let (now, most) = (resident(), high_water());
+        assert!(now > 0 && most > 0, "{now} {most}");
+        assert!(Some(now) < attainable() && safe_share() < attainable());
+    }
+}

@@ -1,1 +1,0 @@
-../../../../../check/src/runtime/memory/group.rs

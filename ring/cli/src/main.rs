@@ -1,5 +1,0 @@
-//! The command `ring` without the rest of proofmark.
-
-fn main() -> std::process::ExitCode {
-    proofmark_ring_cli::main()
-}
