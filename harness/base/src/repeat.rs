@@ -189,7 +189,7 @@ mod tests {
         let command = Repeat { alias: Some("test-threads") }.with_variable("PROOFMARK_SEED", "7");
         assert!(command.starts_with("PROOFMARK_SEED=7 "), "{command}");
         assert!(command.contains(" cargo test-threads -p proofmark-base --lib "), "{command}");
-        assert!(command.ends_with(" --exact internal::repeat::tests::the_command_selects_this_test"), "{command}");
+        assert!(command.ends_with(" --exact repeat::tests::the_command_selects_this_test"), "{command}");
     }
 
     #[test]

@@ -16,33 +16,44 @@ pub struct Place {
 }
 
 impl Place {
-    /// Returns the location of the property with this name and kind. Searches `file`, and its sibling files if the
+    /// Returns the location of the property with this name and kind. Searches `file`, and the other files if the
     /// model has its own crate or directory (such as `raft/properties.rs` for `raft.rs`). Stateright's properties carry
     /// no location, so this finds the first line that passes the name to a call or, failing that, quotes it. If that
     /// line defines a constant, it finds the first call with the constant.
     pub fn of(file: &str, property: &str, kind: &str) -> Self {
         let sought = if kind == "deadlock" { "fn forbids_deadlock".to_owned() } else { format!("{property:?}") };
-        let stated = std::iter::once(file.to_owned()).chain(sibling_files(file));
+        let stated = std::iter::once(file.to_owned()).chain(other_files(file));
         let place = |file: String| line_of(&file, &sought).map(|line| Self { file, line: Some(line) });
         stated.into_iter().find_map(place).unwrap_or_else(|| Self { file: file.to_owned(), line: None })
     }
 }
 
-/// Returns the other files of a model that has a directory or a crate of its own, in the order of their names.
-fn sibling_files(file: &str) -> Vec<String> {
-    let path = find_file(file).unwrap_or_default();
+/// Returns the other files of a model: those of its submodules, and then those beside `file`, if the model has that
+/// directory or crate to itself.
+fn other_files(file: &str) -> Vec<String> {
+    let Some(path) = find_file(file) else { return Vec::new() };
     let Some(directory) = path.parent() else { return Vec::new() };
-    let names = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut sources: Vec<_> =
-        names.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect();
-    compact::sort_by(&mut sources, Ord::cmp);
-    let is_module = directory.with_extension("rs").is_file();
-    let is_crate = directory.join("lib.rs").is_file() && sources.iter().map(|path| models_in(path)).sum::<usize>() == 1;
-    if !is_module && !is_crate {
-        return Vec::new();
+    let siblings = sources_in(directory);
+    let models: usize = siblings.iter().map(|path| models_in(path)).sum();
+    let is_own_module = directory.with_extension("rs").is_file() && models <= 1;
+    let is_own_crate = directory.join("lib.rs").is_file() && models == 1;
+
+    let mut sources = sources_in(&path.with_extension(""));
+    if is_own_module || is_own_crate {
+        sources.extend(siblings.into_iter().filter(|source| *source != path));
     }
-    let names = sources.iter().filter(|&source| *source != path).filter_map(|source| source.file_name());
-    names.filter_map(|name| Some(Path::new(file).with_file_name(name).to_str()?.to_owned())).collect()
+    // The compiler's name of a file may be relative, and the others are named in the same way.
+    let named = |source: &PathBuf| Some(Path::new(file).with_file_name(source.strip_prefix(directory).ok()?));
+    sources.iter().filter_map(|source| Some(named(source)?.to_str()?.to_owned())).collect()
+}
+
+/// Returns the Rust files in a directory, in the order of their names.
+fn sources_in(directory: &Path) -> Vec<PathBuf> {
+    let paths = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut sources: Vec<_> =
+        paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect();
+    compact::sort_by(&mut sources, Ord::cmp);
+    sources
 }
 
 /// Counts the models that a source file implements.
@@ -174,6 +185,12 @@ mod tests {
         std::fs::write(at("raft.rs"), "").unwrap();
         assert_eq!((found("won"), found("lost")), (at("raft/a.rs") + ":1", at("raft/b.rs") + ":2"));
         assert_eq!(found("drawn"), at("raft/a.rs"));
+        assert_eq!(Place::of(&at("raft.rs"), "lost", "always").to_string(), at("raft/b.rs") + ":2");
+
+        for name in ["raft/c.rs", "raft/d.rs"] {
+            std::fs::write(at(name), "impl Model for Variant {\n").unwrap();
+        }
+        assert_eq!(found("lost"), at("raft/a.rs"), "another model may state it");
     }
 
     #[test]
