@@ -4,8 +4,8 @@ use crate::{TIMEOUT, add_idle_client, forever, plan, simulate, sleep};
 use proofmark_sim::fs::blocking;
 use proofmark_sim::net::{TcpListener, TcpStream, UdpSocket};
 use proofmark_sim::{Verdict, violation};
-use std::process::Command;
-use std::{env, io, thread};
+use proofmark_test_support::with_address_space;
+use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A partition holds all segments for most of the run. Looking at each in each millisecond would take minutes.
@@ -82,14 +82,5 @@ fn assert_flood_is_incomplete(sleeps: bool) {
 
 /// Runs the current test in a process that may map 800 MB.
 fn under_a_limit(test: impl FnOnce()) {
-    const IS_CHILD: &str = "HAS_A_MEMORY_LIMIT";
-    if env::var_os(IS_CHILD).is_some() {
-        return test();
-    }
-
-    let mut child = Command::new("sh");
-    child.args(["-c", r#"ulimit -v 800000 && exec "$0" "$@""#]).arg(env::current_exe().unwrap());
-    let output = child.args(["--exact", thread::current().name().unwrap()]).env(IS_CHILD, "1").output().unwrap();
-    let printed = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && printed.contains(" 1 passed"), "{printed}");
+    with_address_space(800_000, &[], test);
 }

@@ -4,12 +4,14 @@
 //! starts with `not tested:`. The scripts in `.ci` collect these lines in the file that `PROOFMARK_SKIPPED` names, and
 //! list them at their end.
 
+mod address_space;
 mod capabilities;
 mod ports;
 #[cfg(unix)]
 mod postgres;
 mod process;
 
+pub use address_space::with_address_space;
 pub use capabilities::{allows_namespaces, has_ptrace};
 pub use ports::{reserve_address, reserve_ports};
 #[cfg(unix)]

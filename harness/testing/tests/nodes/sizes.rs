@@ -4,10 +4,10 @@ use super::files::page_of;
 use super::pins::file_in;
 use super::{STEPS, fails_with, violates};
 use proofmark_check::memory;
+use proofmark_test_support::with_address_space;
 use proofmark_testing::nodes::{Network, Nodes};
+use std::fs;
 use std::mem::take;
-use std::process::Command;
-use std::{env, fs, thread};
 
 #[test]
 fn a_long_search_of_a_large_cluster_takes_little_memory() {
@@ -100,17 +100,8 @@ fn padded_log(padding: usize, ignores_older_logs: bool) -> Nodes<Replica, Vec<u6
 /// Runs a test in a process of its own, whose resident memory must stay below a cap. A wider limit on its address space
 /// protects the machine.
 fn with_memory_cap(cap: u64, test: fn()) {
-    if env::var_os(INNER).is_some() {
+    with_address_space(2_500_000, &[], || {
         test();
         assert!(memory::high_water() < cap, "the test has taken {} bytes", memory::high_water());
-        return;
-    }
-
-    let mut command = Command::new("sh");
-    command.args(["-c", r#"ulimit -v 2500000 && exec "$0" "$@""#]).arg(env::current_exe().unwrap());
-    let output = command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(output.status.success() && printed.contains("1 passed"), "{printed}");
+    });
 }
-
-const INNER: &str = "PROOFMARK_INNER_TEST";

@@ -4,14 +4,16 @@ use crate::invariants::{self, Invariant};
 use crate::objects::{self, Model};
 use crate::transactions::{self, Consistency, Workload};
 use crate::{CheckResult, Limits, RecordedHistory, Validity};
+use proofmark_test_support::with_address_space;
 use std::fmt::Write as _;
-use std::process::Command;
 
 #[test]
 fn steps_memory_and_reports_grow_with_the_history() {
-    if cfg!(target_os = "linux") && std::env::var_os(IS_CAPPED).is_none() {
-        return run_with_cap();
-    }
+    // That is too little for a state for each operation. glibc would reserve 128 MiB for the arena of each thread.
+    with_address_space(200_000, &[("MALLOC_ARENA_MAX", "1")], assert_linear_costs);
+}
+
+fn assert_linear_costs() {
     let models = Model::ALL.iter().copied().map(Checker::Object);
     let invariants = Invariant::ALL.iter().copied().map(Checker::Invariant);
     for checker in models.chain(invariants).chain(Workload::ALL.map(Checker::Transactions)) {
@@ -33,17 +35,6 @@ fn the_notes_about_many_keys_are_combined() {
     assert_eq!(notes(Invariant::TotalQueue, &repeat), ["Deliveries that repeat a value, which the queue may do: 30."]);
     let accounts = [call("read", "nil", "{0 0}"), call("read", "nil", "{1 0}")];
     assert_eq!(notes(Invariant::Bank, &accounts).iter().filter(|note| note.contains("different")).count(), 1);
-}
-
-/// Runs the current test again, in a process whose address space is too small for a state for each operation.
-fn run_with_cap() {
-    let mut command = Command::new("sh");
-    command.args(["-c", r#"ulimit -v 200000 && exec "$0" --exact "$1""#]).arg(std::env::current_exe().unwrap());
-    // glibc would reserve 128 MiB for the arena of each thread.
-    command.arg(std::thread::current().name().unwrap()).env(IS_CAPPED, "1").env("MALLOC_ARENA_MAX", "1");
-    let output = command.output().unwrap();
-    let [out, errors] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    assert!(output.status.success() && out.contains("1 passed"), "{out}{errors}");
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -191,5 +182,3 @@ fn text_of(calls: &[Call], key: usize) -> String {
 
 /// Number of rounds in a history of the usual size.
 const ROUNDS: usize = 300;
-/// The variable that tells the test that it runs under the cap.
-const IS_CAPPED: &str = "IS_UNDER_MEMORY_CAP";
