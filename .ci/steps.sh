@@ -252,7 +252,7 @@ lint_raft_registers() {
 
 benches() {
     step "format of the benches" in_workspace benches fmt --all --check
-    step "clippy of the benches" in_workspace benches clippy --workspace --all-targets -- -D warnings
+    step "clippy of the benches" in_workspace benches clippy --workspace --all-targets --features suites -- -D warnings
     step "clippy of their launcher" in_workspace . clippy -p proofmark-bench-launcher --benches -- -D warnings
     step "tests of the benchmark runner" in_workspace benches test -p proofmark-bench-runner
 }

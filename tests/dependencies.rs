@@ -156,7 +156,7 @@ fn a_planted_violation_is_noticed() {
         ("proofmark-model-raft", "proofmark-model-paxos"),
         ("proofmark-model-raft", "proofmark-mapping-raft"),
         ("proofmark-vocabulary", "proofmark-models"),
-        ("proofmark", "proofmark-benches"),
+        ("proofmark", "proofmark-bench-runner"),
         ("proofmark", "proofmark-sim"),
         ("quickstart", "proofmark-sim"),
         ("proofmark-models", "proofmark-impl"),

@@ -5,9 +5,9 @@ mod two_phase;
 
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, BenchmarkId, Criterion, SamplingMode, Throughput};
-use proofmark_lock_table_benches::crowd::{Crowd, Locks, Pass};
-use proofmark_lock_table_benches::{Contender, Keys};
-use proofmark_replication_benches::{Load, SUBJECTS};
+use proofmark_bench_protocols::lock_table::crowd::{Crowd, Locks, Pass};
+use proofmark_bench_protocols::lock_table::{Contender, Keys};
+use proofmark_bench_protocols::replication::{Load, SUBJECTS};
 use std::cell::LazyCell;
 use std::sync::Arc;
 use std::time::Duration;

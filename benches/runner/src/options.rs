@@ -1,71 +1,98 @@
-//! The command line. `harness/src/cli/bench.rs` repeats these options, so that they need no `--`.
+//! The options that several suites have. A suite flattens those that it uses, and changes defaults with `mut_arg`.
 
-use clap::{Parser, value_parser};
+use anyhow::{Context, Result};
+use clap::error::ErrorKind;
+use clap::{Args, ValueEnum};
+use std::num::{NonZeroU32, NonZeroUsize};
 use std::path::PathBuf;
+use std::time::Duration;
+use tempfile::TempDir;
 
-/// Run benchmark suites, draw their results, and compare them with a saved run
-#[derive(Parser)]
-#[command(bin_name = "proofmark bench --")]
-#[expect(clippy::struct_excessive_bools, reason = "they are flags")]
-pub struct Options {
-    /// Suites to run, or the beginnings of their names (default: all)
-    #[arg(value_name = "NAME")]
-    pub names: Vec<String>,
-    /// List the suites
-    #[arg(long)]
-    pub list: bool,
-    /// Compare with this saved run, and exit with 32 on a regression (default: the latest run, without failing)
-    #[arg(long, value_name = "FILE")]
-    pub baseline: Option<PathBuf>,
-    /// Show this saved run instead of measuring
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["names", "own"])]
-    pub from: Option<PathBuf>,
-    /// Directory for the saved run and its page (default: benches/target/runs)
-    #[arg(long, value_name = "DIR")]
-    pub output: Option<PathBuf>,
-    /// Number of runs of each measurement
-    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=99))]
-    runs: Option<u16>,
-    /// Length of a run, in suites that run for a fixed time
-    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
-    milliseconds: Option<u32>,
-    /// Number of participants in two-phase commit
-    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(2..=12))]
-    participants: Option<u16>,
-    /// Leave out the small cases of `check` and `lock-table`
-    #[arg(long)]
-    large: bool,
-    /// Draw a chart into this file: rates against threads if their number varies, and otherwise ratios to other tools
-    #[arg(long, value_name = "FILE")]
-    pub svg: Option<PathBuf>,
-    /// Write the results into this file, as Markdown tables
-    #[arg(long, value_name = "FILE")]
-    pub markdown: Option<PathBuf>,
-    /// Print lines of JSON instead of tables
-    #[arg(long, hide = true)]
-    pub json: bool,
-    /// Do not show cargo's progress
-    #[arg(long, hide = true)]
-    pub quiet: bool,
-    /// Options of one suite's own program; `--help` lists them
-    #[arg(last = true, value_name = "OPTION")]
-    pub own: Vec<String>,
+/// The number of runs.
+#[derive(Args, Clone, Copy)]
+pub struct Runs {
+    /// Number of runs of each case
+    #[arg(long, value_name = "N", default_value = "3")]
+    runs: NonZeroUsize,
 }
 
-impl Options {
-    /// Returns the given options that are meant for suites, each with its value if it has one.
-    pub fn shared(&self) -> Vec<(&'static str, Option<String>)> {
-        let valued = [
-            ("--runs", self.runs.map(|runs| runs.to_string())),
-            ("--milliseconds", self.milliseconds.map(|length| length.to_string())),
-            ("--participants", self.participants.map(|count| count.to_string())),
-        ];
-        let given = valued.into_iter().filter(|(_, value)| value.is_some());
-        given.chain(self.large.then_some(("--large", None))).collect()
+/// The number and the length of runs.
+#[derive(Args, Clone, Copy)]
+pub struct TimedRuns {
+    #[command(flatten)]
+    pub runs: Runs,
+    /// Length of a run
+    #[arg(long, value_name = "N", default_value = "2000")]
+    milliseconds: NonZeroU32,
+}
+
+/// The chosen parts of a suite.
+#[derive(Args)]
+pub struct Parts {
+    /// Parts to run, or the beginnings of their names (default: all)
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
+}
+
+/// The place for temporary files.
+#[derive(Args)]
+pub struct Scratch {
+    // The system's temporary directory is no default, because it may be in memory.
+    /// Directory on the disk to measure
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    pub directory: PathBuf,
+}
+
+impl Runs {
+    /// Returns the number, which is at least 1.
+    pub fn get(self) -> usize {
+        self.runs.get()
     }
 
-    /// Returns whether `flag` is among the options of the suite's own program.
-    pub fn has_own(&self, flag: &str) -> bool {
-        self.own.iter().any(|option| option.split('=').next() == Some(flag))
+    /// Returns the [`chosen`] contenders of all runs in order. Each run starts with the next one.
+    pub fn turns<C: ValueEnum + Copy + PartialEq>(self, only: &[C]) -> Vec<C> {
+        let chosen = chosen(only);
+        (0..self.get()).flat_map(|run| chosen.iter().cycle().skip(run).take(chosen.len())).copied().collect()
     }
+}
+
+impl TimedRuns {
+    /// Returns the length of a run.
+    pub fn duration(self) -> Duration {
+        Duration::from_millis(self.milliseconds.get().into())
+    }
+}
+
+impl Parts {
+    /// Returns the chosen ones of all parts. If there is none, this exits as for any wrong option.
+    pub fn choose<'a, T>(&self, all: &'a [T], name: impl Fn(&T) -> String) -> Vec<&'a T> {
+        let is_chosen = |name: &str| self.names.is_empty() || self.names.iter().any(|start| name.starts_with(start));
+        let chosen: Vec<_> = all.iter().filter(|part| is_chosen(&name(part))).collect();
+        if chosen.is_empty() {
+            let known: Vec<_> = all.iter().map(name).collect();
+            let message = format!("no part is named {}; there are {}\n", self.names.join(", "), known.join(", "));
+            clap::Error::raw(ErrorKind::InvalidValue, message).exit();
+        }
+        chosen
+    }
+}
+
+impl Scratch {
+    /// Creates the directory of one run, with an absolute path. Dropping it deletes its files.
+    ///
+    /// # Errors
+    /// If the directory cannot be created.
+    pub fn create(&self) -> Result<TempDir> {
+        TempDir::with_prefix_in("proofmark-bench-", &self.directory).context("--directory must be a writable directory")
+    }
+}
+
+/// Returns the values in `only` in the order of their declaration, or all values if it is empty.
+pub fn chosen<V: ValueEnum + Copy + PartialEq>(only: &[V]) -> Vec<V> {
+    V::value_variants().iter().copied().filter(|value| only.is_empty() || only.contains(value)).collect()
+}
+
+/// Returns the name of a value on the command line and in the output.
+pub fn name(value: &impl ValueEnum) -> String {
+    value.to_possible_value().map_or_default(|value| value.get_name().to_owned())
 }

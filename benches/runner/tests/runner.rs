@@ -1,6 +1,6 @@
 //! The runner as a program: on saved runs, and with a script in the place of cargo.
 
-use proofmark_measurement::{Measurement, json};
+use proofmark_bench_runner::{Measurement, json};
 use std::fs;
 use std::process::Command;
 use tempfile::TempDir;
@@ -208,9 +208,9 @@ fn suites_are_chosen_skipped_saved_and_compared() {
     measuring(4.0);
     let (output, calls) = run("--json lock-table/uni kv --runs 2 --participants 3 --large");
     let (build, suite) = calls.split_once('\n').unwrap();
-    let package = "--profile release -p proofmark-lock-table-benches";
+    let package = "--profile release -p proofmark-bench-protocols --no-default-features --features lock-table";
     assert!(build.starts_with(&format!("build {package} --bin held-locks --bin busy ")), "{calls}");
-    assert_eq!(suite, format!("run {package} -- lock-table/uni --runs 2 --large\n"));
+    assert_eq!(suite, format!("run {package} --bin lock-table -- lock-table/uni --runs 2 --large\n"));
     assert_eq!((output.code, output.out.lines().count()), (0, 2), "{}", output.err);
     assert!(output.err.contains("Not measured in kv: cannot run etcd") && output.err.contains("no saved run"));
 
@@ -220,10 +220,10 @@ fn suites_are_chosen_skipped_saved_and_compared() {
 
     let (output, calls) = run("kv -- --only proofmark");
     assert_eq!(output.code, 0);
-    assert!(calls.ends_with("--no-default-features --features kv -- kv --only proofmark --server /built\n"), "{calls}");
+    assert!(calls.ends_with("--features kv --bin store -- kv --only proofmark --server /built\n"), "{calls}");
 
     let (output, calls) = run("log ring");
-    assert!(output.code == 70 && calls.contains("ring-benches") && output.err.contains("incomplete: log"));
+    assert!(output.code == 70 && calls.contains("--bin ring") && output.err.contains("incomplete: log"));
 
     for (arguments, code, count) in
         [("kv", 20, 0), ("check/none", 2, 2), ("ring nothing", 2, 0), ("-- --x", 2, 0), ("--baseline absent", 2, 0)]

@@ -1,8 +1,0 @@
-//! The benchmarks of histories, with the allocator of the `proofmark` program.
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-fn main() -> anyhow::Result<()> {
-    proofmark_history_benches::run()
-}

@@ -1,5 +1,0 @@
-//! The benchmarks of histories, with the system's allocator.
-
-fn main() -> anyhow::Result<()> {
-    proofmark_history_benches::run()
-}

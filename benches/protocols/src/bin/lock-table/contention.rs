@@ -1,0 +1,96 @@
+//! Blocking threads that contend for few keys, on an idle machine or next to busy processes.
+
+use crate::{Entrant, TIMED_RUNS};
+use anyhow::Result;
+use proofmark_bench_protocols::lock_table::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
+use proofmark_bench_protocols::lock_table::crowd::{Crowd, Pass};
+use proofmark_bench_protocols::lock_table::keys::Keys;
+use proofmark_bench_runner::options::TimedRuns;
+use proofmark_bench_runner::{Better, Measurement, child, json};
+use std::process::{Child, Stdio};
+
+/// Other work on the machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Load {
+    Idle,
+    /// Two processes that compute without a pause.
+    Busy,
+}
+
+impl Load {
+    pub(crate) const fn suite(self) -> &'static str {
+        match self {
+            Load::Idle => "lock-table/contention/idle",
+            Load::Busy => "lock-table/contention/busy",
+        }
+    }
+}
+
+/// A process that keeps a core busy until this is dropped.
+struct Busy(Child);
+
+impl Busy {
+    fn start() -> Result<Self> {
+        Ok(Self(child::helper("busy")?.stdin(Stdio::piped()).spawn()?))
+    }
+}
+
+impl Drop for Busy {
+    fn drop(&mut self) {
+        // `wait` closes the standard input first, which ends the program.
+        let _ = self.0.wait();
+    }
+}
+
+/// Measures every case under a load.
+pub(crate) fn measure(load: Load, timed: TimedRuns) -> Result<Vec<Measurement>> {
+    let _busy = match load {
+        Load::Idle => None,
+        Load::Busy => Some([Busy::start()?, Busy::start()?]),
+    };
+    let mut measured = Vec::new();
+    for keys in [Keys::Zipf16, Keys::One] {
+        for threads in [2, 4, 8] {
+            measured.extend(measure_case(load.suite(), keys, threads, timed));
+        }
+    }
+    Ok(measured)
+}
+
+fn measure_case(suite: &str, keys: Keys, threads: usize, timed: TimedRuns) -> Vec<Measurement> {
+    // Shares mean little unless a run spans many time slices of each thread.
+    let duration = 3 * timed.duration();
+    eprintln!("{suite}: {}, {threads} threads, {} runs of {duration:?} each", keys.words(), timed.runs.get());
+    let crowd = Crowd::of(threads, keys);
+    let mut entrants = Entrant::all();
+    entrants.retain(|entrant| entrant.contender.calls == Calls::Blocking && SUBJECTS.contains(&entrant.contender.name));
+    let mut figures = vec![[const { Vec::new() }; 3]; entrants.len()];
+    for _ in 0..timed.runs.get() {
+        for (entrant, [rates, shares, _]) in entrants.iter().zip(&mut figures) {
+            let done = entrant.run(&crowd, Pass::Count, duration);
+            rates.push(done.rate());
+            shares.push(done.least_share());
+        }
+    }
+    for _ in 0..TIMED_RUNS {
+        for (entrant, [_, _, waits]) in entrants.iter().zip(&mut figures) {
+            waits.push(entrant.run(&crowd, Pass::Time, duration).latencies.max() as f64);
+        }
+    }
+    let mut measured = Vec::new();
+    for (entrant, figures) in entrants.iter().zip(figures) {
+        for (metric, values) in [RATE, LEAST_SHARE, LONGEST_WAIT].into_iter().zip(figures) {
+            let params = json!({ "keys": keys.words(), "threads": threads });
+            let line = Measurement::of(suite, entrant.contender.name, params, metric, values);
+            measured.push(if metric == LEAST_SHARE { line.better(Better::Higher) } else { line });
+        }
+    }
+    measured
+}
+
+const SUBJECTS: [&str; 4] = [OURS, EVENTUAL, SHARDED, LOCKABLE];
+
+const RATE: &str = "cycles/s";
+const LEAST_SHARE: &str = "least share";
+/// The longest cycle. It includes the release, because a table may make its caller wait there too.
+const LONGEST_WAIT: &str = "longest wait nanoseconds";

@@ -1,8 +1,0 @@
-//! Measures one check of a model with the system's allocator.
-
-use clap::Parser;
-use proofmark_benches::sample::Measure;
-
-fn main() {
-    Measure::parse().run();
-}
