@@ -1,10 +1,12 @@
 //! Disk and clock faults, for nodes that make all kinds of system call.
 
+use nix::libc;
 use proofmark_faults::{Plan, Report, Test, Verdict};
 use proofmark_scenario::FaultKind;
+use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
+use std::{fs, thread};
 use tempfile::TempDir;
 
 /// A run whose nodes are the functions of `calls.py`.
@@ -16,15 +18,15 @@ struct Outcome {
 impl Outcome {
     /// Takes faults without their hosts, which are all nodes.
     fn of(nodes: &[&str], faults: &[&str]) -> Self {
-        Self::run(STRICT, nodes, faults, 500)
+        Self::run(STRICT, nodes, faults, 500, &[])
     }
 
     /// Also takes lines of the table `[faults]`. The run ends with its last fault, so it may be vacuous.
     fn brief(settings: &str, nodes: &[&str], faults: &[&str]) -> Self {
-        Self::run(settings, nodes, faults, 0)
+        Self::run(settings, nodes, faults, 0, &[])
     }
 
-    fn run(settings: &str, nodes: &[&str], faults: &[&str], after_faults_ms: u64) -> Self {
+    fn run(settings: &str, nodes: &[&str], faults: &[&str], after_faults_ms: u64, accepted: &[&str]) -> Self {
         let file = format!(
             r#"
             [nodes]
@@ -42,7 +44,8 @@ impl Outcome {
             timeout = "20s"
             "#
         );
-        let test = Test::parse(&file, Path::new(DIRECTORY).join("calls.toml").as_path(), &[]).unwrap();
+        let mut test = Test::parse(&file, Path::new(DIRECTORY).join("calls.toml").as_path(), &[]).unwrap();
+        test.accept(accepted.iter().copied());
         let with_hosts = |fault: &&str| {
             let hosts = if [TORN_WRITE, DISCARDING_SYNC].contains(fault) { &[] } else { nodes };
             format!(r#"{{{fault},"hosts":{hosts:?}}}"#)
@@ -280,6 +283,42 @@ fn a_wait_for_an_absolute_time_follows_a_jump_of_the_wall_clock() {
     // The waits end during a forward jump, and after a backward one.
     assert_eq!(wakeups("deadlines1800", "", 2_100), expected);
     assert_eq!(wakeups("deadlines2", r#","backward":true"#, 2_200), expected);
+}
+
+#[test]
+fn a_timer_that_cannot_be_moved_is_a_gap() {
+    needs_python_and_ptrace!();
+    // Only the first node has a timer of the wall clock. The jump waits for answers, however slow the machine is.
+    let run = |error, accepted: &[&str]| {
+        let jump = r#""kind":"wall-clock-jump","start_ms":60000,"end_ms":120000,"amount_ms":1000,
+                      "pace":{"ready":true,"start_after":10,"end_after":50}"#;
+        without_pidfd_getfd(error, || Outcome::run(STRICT, &["deadlines1800", "clocks"], &[jump], 0, accepted).report)
+    };
+
+    // A container refuses the call with the first error, and SELinux or AppArmor with the second.
+    for error in [libc::EPERM, libc::EACCES] {
+        let report = run(error, &[]);
+        let text = report.to_string();
+        assert_eq!(report.verdict(), Verdict::Incomplete, "{text}");
+        assert!(text.contains("a timerfd of deadlines1800 has not") && !text.contains("timerfd of clocks"), "{text}");
+        assert!(text.contains("If this is intended, add `--accept unmoved-timer`."), "{text}");
+    }
+
+    let accepted = run(libc::EPERM, &["unmoved-timer"]);
+    assert_eq!(accepted.verdict(), Verdict::Ok, "{accepted}");
+    assert!(accepted.to_string().contains("accepted: a timerfd of deadlines1800"), "{accepted}");
+}
+
+/// Runs a function on a new thread. There, and in all that it starts, `pidfd_getfd` fails with this error.
+fn without_pidfd_getfd(error: i32, run: impl FnOnce() -> Report + Send) -> Report {
+    let calls = BTreeMap::from([(libc::SYS_pidfd_getfd, Vec::new())]);
+    let refusal = SeccompAction::Errno(error.cast_unsigned());
+    let filter = SeccompFilter::new(calls, SeccompAction::Allow, refusal, TargetArch::x86_64).unwrap();
+    let filtered = || {
+        seccompiler::apply_filter(&BpfProgram::try_from(filter).unwrap()).unwrap();
+        run()
+    };
+    thread::scope(|scope| scope.spawn(filtered).join().unwrap())
 }
 
 const STRICT: &str = r#"durability = "strict""#;

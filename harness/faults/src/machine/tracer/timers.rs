@@ -10,6 +10,7 @@ use super::proc;
 use super::time::SECOND;
 use nix::libc;
 use proofmark_ptrace::{Thread, set_expirations};
+use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 use rustix::time::{ClockId, Itimerspec, TimerfdTimerFlags, Timespec, clock_gettime, timerfd_gettime, timerfd_settime};
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
@@ -54,7 +55,11 @@ impl Timer {
             return Ok(None);
         }
         let owner = pidfd_open(Pid::from_raw(process).ok_or(io::ErrorKind::InvalidInput)?, PidfdFlags::empty())?;
-        let descriptor = pidfd_getfd(owner, number, PidfdGetfdFlags::empty())?;
+        let descriptor = match pidfd_getfd(owner, number, PidfdGetfdFlags::empty()) {
+            // This is the refusal of a security module. `unless_gone` must not take it for the end of the process.
+            Err(Errno::ACCESS) => return Err(io::Error::other(Errno::ACCESS)),
+            result => result?,
+        };
 
         // The process runs on, and may have used the number for something else by now.
         let Ok(Itimerspec { it_interval: interval, it_value: left }) = timerfd_gettime(&descriptor) else {
