@@ -35,8 +35,8 @@ proofmark_base::gap_kinds! {
 
 /// Returns the gaps of any set of runs, even of a single one.
 pub(super) fn of_runs(simulation: &Simulation, tally: &Tally) -> Vec<Gap> {
-    let mut gaps: Vec<_> = of_machine(proofmark_hooks::IS_AVAILABLE, system::sees_raw_calls).into_iter().collect();
-    if simulation.preempts && self_test::findings().cannot_preempt {
+    let mut gaps: Vec<_> = of_machine(has(Support::Hooks), system::sees_raw_calls).into_iter().collect();
+    if simulation.preempts && !has(Support::Preemption) {
         gaps.push(NO_PREEMPTION.gap("this version of tokio does not let the simulator preempt tasks"));
     }
     gaps.extend(tally.discarded.first().map(|path| of_discarded_writes(path)));
@@ -100,6 +100,25 @@ pub(crate) fn of_machine(has_hooks: bool, sees_raw_calls: fn() -> bool) -> Optio
     (!sees_raw_calls()).then(|| NO_SYSTEM_CALL_TRAP.gap(reason))
 }
 
+/// A part of the simulator that depends on the build.
+#[derive(Clone, Copy, PartialEq)]
+enum Support {
+    Hooks,
+    Preemption,
+}
+
+fn has(support: Support) -> bool {
+    // Our tests always enable the hooks, and have a tokio that can be preempted.
+    #[cfg(test)]
+    if tests::MISSING.get() == Some(support) {
+        return false;
+    }
+    match support {
+        Support::Hooks => proofmark_hooks::IS_AVAILABLE,
+        Support::Preemption => !self_test::findings().cannot_preempt,
+    }
+}
+
 fn has_occasion(kind: FaultKind, simulation: &Simulation, tally: &Tally) -> bool {
     use FaultKind::{ClockDrift, ClockJump, Crash, DiscardingSync, FailingDisk, Kill, Pause};
     match kind {
@@ -122,7 +141,78 @@ const FIRST_DRIFT_MS: u64 = 100;
 
 #[cfg(test)]
 mod tests {
-    use super::of_machine;
+    use super::{GAP_OF_PLATFORM, Support, of_machine};
+    use crate::net::{TcpListener, TcpStream};
+    use crate::{FaultKind, Reply, Simulation, Verdict, workload};
+    use std::cell::Cell;
+    use std::io;
+    use std::time::Duration;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    thread_local! {
+        /// The part that the reports on this thread take to be missing.
+        pub(super) static MISSING: Cell<Option<Support>> = const { Cell::new(None) };
+    }
+
+    /// Serves a counter, which it keeps only in memory.
+    async fn serve() -> io::Result<()> {
+        let listener = TcpListener::bind("0.0.0.0:7000").await?;
+        let mut count = 0;
+        loop {
+            let (mut stream, _) = listener.accept().await?;
+            if let Ok(amount) = stream.read_i64().await {
+                count += amount;
+                _ = stream.write_i64(count).await;
+            }
+        }
+    }
+
+    /// Returns a test of the counter under one kind of fault. The counter survives a pause, but no kill.
+    fn counter(fault: FaultKind) -> Simulation {
+        let simulation = Simulation::new(|cluster| {
+            cluster.server("counter", serve);
+            let connect = async |_| Ok(());
+            cluster.clients(2, workload::counter(), connect, async |(), request| {
+                let mut stream = TcpStream::connect("counter:7000").await?;
+                stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
+                Ok(Reply::ok(stream.read_i64().await?))
+            });
+        });
+        simulation.faults([fault]).timeout(Duration::from_millis(40)).seeds(2).shrinking(false)
+    }
+
+    /// Requires that a simulation has only this gap, and passes if it accepts that.
+    #[track_caller]
+    fn has_gap(simulation: Simulation, name: &str, reason: &str) {
+        let report = simulation.run();
+        let text = report.to_string();
+        assert_eq!(report.verdict(), Verdict::Incomplete, "{text}");
+        assert!(text.contains(reason), "{text}");
+        assert!(text.contains(&format!("\nIf this is intended, add `.accept([{name:?}])`.")), "{text}");
+
+        let accepted = simulation.accept([name]).run();
+        assert_eq!(accepted.verdict(), Verdict::Ok, "{accepted}");
+        assert!(accepted.to_string().contains(&format!("\n  accepted: {reason}")), "{accepted}");
+    }
+
+    #[test]
+    fn a_build_without_hooks_has_a_gap_that_hides_no_violation() {
+        MISSING.set(Some(Support::Hooks));
+        has_gap(counter(FaultKind::Pause), "no-hooks", "this build has no hooks");
+
+        let broken = counter(FaultKind::Kill).run();
+        assert_eq!(broken.verdict(), Verdict::Violated, "{broken}");
+    }
+
+    #[test]
+    fn a_tokio_that_cannot_be_preempted_is_a_gap_unless_the_test_needs_no_preemption() {
+        MISSING.set(Some(Support::Preemption));
+        let simulation = counter(FaultKind::Pause).accept(GAP_OF_PLATFORM);
+        has_gap(simulation.clone(), "no-preemption", "this version of tokio does not let the simulator preempt");
+
+        let report = simulation.preemption(false).run();
+        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    }
 
     #[test]
     fn a_machine_needs_the_hooks_and_the_trap() {
