@@ -20,7 +20,7 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
         Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
-    test.explorer.prepare_process(job);
+    test.explorer.runner.prepare_process(job);
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
     value::never_pause_at(&job.unpaused);
@@ -56,7 +56,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     };
 
     let passes: &[Pass] =
-        if explorer.is_exhaustive() { &[Pass::RealTime, Pass::WeakMemory] } else { &[Pass::RealTime] };
+        if explorer.capabilities.has_weak_memory { &[Pass::RealTime, Pass::WeakMemory] } else { &[Pass::RealTime] };
     for pass in passes {
         if report.skipped.is_some() || report.failure.is_some() || specification.failure.get().is_some() {
             break;
@@ -71,14 +71,14 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
                 if failure.kind == Kind::NotLinearizable {
                     specification.check_determinism();
                 }
-                let trace = explorer.take_trace();
+                let trace = explorer.tracer.take_trace();
                 diagnosis::note_thread_locals(&mut failure, &trace);
                 let running = history.iter().filter(|record| record.outcome == Outcome::Running);
                 if let (Kind::LostWakeup | Kind::Leak, Some(doubt)) = (failure.kind, exploration.doubt) {
                     failure.kind = Kind::Undecided;
                     failure.text = format!("{}\nThis may be a false alarm, since {doubt}", failure.text);
                 }
-                if explorer.is_scheduler() {
+                if explorer.capabilities.continues_after_bugs {
                     failure = with_causes(failure, program, history, &trace);
                 }
                 if matches!(failure.kind, Kind::Deadlock | Kind::LostWakeup)
@@ -107,7 +107,7 @@ fn check(program: &Arc<Program>, job: &Job) -> Report {
     report
 }
 
-/// Adds what tells a failure of the scheduler from others.
+/// Adds what tells a failure from the others of its search.
 fn with_causes(mut failure: Failure, program: &Program, history: &[Record], trace: &Trace) -> Failure {
     let running = history.iter().filter(|record| record.outcome == Outcome::Running);
     let operations: Vec<_> = running.map(|record| program.name_of(record.call)).collect();
@@ -150,7 +150,7 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
             report.results.entry(operation).or_default().insert(digest(response));
         }
         // Chance decides the order of real threads, but must not decide a gap.
-        if (is_in_thread || !program.test.explorer.takes_turns())
+        if (is_in_thread || !program.test.capabilities().takes_turns())
             && is_success(program.operation(record.call), response)
         {
             report.successes.insert(operation);
@@ -158,8 +158,8 @@ fn count(program: &Program, exploration: &Exploration, report: &mut Report) {
     }
 }
 
-/// Returns a failure with its history. A deadlock of calls that rightly wait is none. Under the scheduler, it is the first
-/// of the worst kind.
+/// Returns a failure with its history. A deadlock of calls that rightly wait is none. If the search goes on after
+/// bugs, it is the first of the worst kind.
 fn first_failure<'a>(
     specification: &Specification,
     pass: &Pass,
@@ -192,7 +192,7 @@ fn first_failure<'a>(
         failure.evidence.part_of_output = Some(exploration.earlier_executions + execution);
         Some((failure, history.as_slice()))
     });
-    if specification.program.test.explorer.is_scheduler() {
+    if specification.program.test.capabilities().continues_after_bugs {
         return failures.min_by_key(|(failure, _)| failure.kind.rank());
     }
     failures.next()

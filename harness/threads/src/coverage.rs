@@ -1,5 +1,6 @@
 //! The result of a search that has found no bug, and its gaps.
 
+use crate::explorer::Strategy;
 use crate::gaps::{
     FAILING_OPERATION, LOWERED_PREEMPTIONS, NO_INTERLEAVING, ONE_PROCESSOR, STOPPED_CLOCK, UNCHECKED_WRITE,
     UNFINISHED_OPERATION, UNINTERRUPTED_OPERATION, UNSHARED_VALUE, UNUSED_OPTION,
@@ -50,24 +51,24 @@ impl Summary {
             in_words(scenarios),
             plural(interleavings as usize, "interleaving", "interleavings"),
             plural(histories as usize, "history", "histories"),
-            test.explorer.place(),
+            test.explorer.place,
         );
-        if test.explorer.is_exhaustive() {
-            let _ =
-                write!(line, ", with at most {}", plural(test.options.preemptions.into(), "preemption", "preemptions"));
-            if test.options.runs_beyond_bound() > 0 {
-                let runs = plural(test.options.runs_beyond_bound(), "run", "runs");
-                let _ = write!(line, ", and up to {runs} in each pass with one more");
+        match test.capabilities().strategy {
+            Strategy::Exhaustive => {
+                let preemptions = plural(test.options.preemptions.into(), "preemption", "preemptions");
+                let _ = write!(line, ", with at most {preemptions}");
+                if test.options.runs_beyond_bound() > 0 {
+                    let runs = plural(test.options.runs_beyond_bound(), "run", "runs");
+                    let _ = write!(line, ", and up to {runs} in each pass with one more");
+                }
             }
-        } else if test.explorer.is_scheduler() {
-            line += &searches(reports);
-        } else {
-            line += "; this is only a sample of the interleavings";
+            Strategy::Adaptive => line += &searches(reports),
+            Strategy::Sample => line += "; this is only a sample of the interleavings",
         }
         let Options { max_calls, max_threads, .. } = test.options;
         let _ =
             write!(line, "\n  bounds of the small scenarios: `max_calls({max_calls})`, `max_threads({max_threads})`");
-        if test.explorer.shares_thread() {
+        if test.capabilities().shares_thread() {
             line += UNSEEN_TYPES;
         }
         for operation in (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation)) {
@@ -76,7 +77,7 @@ impl Summary {
                 line += "; its results were not checked";
             }
         }
-        if yielding > 0 && test.explorer.is_scheduler() {
+        if yielding > 0 && test.capabilities().detects_spins {
             let scenarios = in_words(yielding);
             let _ =
                 write!(line, "\n  a thread spins in {scenarios}; the others then get their turns in one fixed order");
@@ -92,7 +93,7 @@ impl Summary {
             let _ =
                 write!(line, "\n  left out: {} in which a thread may legitimately block for ever", in_words(skipped));
         }
-        if !test.explorer.takes_turns() {
+        if !test.capabilities().takes_turns() {
             let listed = (0..test.operations.len()).filter(|&operation| is_listed(test, reports, operation));
             let missed = quoted_names(test, listed.filter(|&operation| !is_interrupted(reports, operation)));
             if !missed.is_empty() {
@@ -204,7 +205,7 @@ pub(crate) fn gaps_of_explorer(test: &Test, reports: &[Report], unpaused: &[Stri
     if !unpaused.is_empty() {
         gaps.push(UNCHECKED_WRITE.gap(format!("a write to a value ({}) is not checked for races", all_of(unpaused))));
     }
-    if !test.explorer.takes_turns() {
+    if !test.capabilities().takes_turns() {
         gaps.extend(gaps_of_real_threads(&test.options));
     }
     gaps
@@ -230,11 +231,11 @@ fn gaps_of_real_threads(options: &Options) -> Vec<Gap> {
 /// Returns the gap of scenarios with several threads, if the explorer has not interleaved the user's operations.
 pub(crate) fn gap_of_interleavings(test: &Test, reports: &[Report], has_searched: bool) -> Option<Gap> {
     const REASON: &str = "no thread ever ran in the middle of another's call";
-    if !test.explorer.takes_turns() {
+    if !test.capabilities().takes_turns() {
         return None;
     }
     if !has_interleaved(reports) {
-        return Some(NO_INTERLEAVING.gap(format!("{REASON} {}", test.explorer.place())));
+        return Some(NO_INTERLEAVING.gap(format!("{REASON} {}", test.explorer.place)));
     }
 
     // A test whose own operations only use a shared value is about the drops, as that of a reference count is.
@@ -268,7 +269,7 @@ pub(crate) fn gaps_of_operations(test: &Test, reports: &[Report]) -> Vec<Gap> {
         }
 
         // Whether real threads overlap is a matter of chance, so their summary only states it.
-        if is_interrupted(reports, operation) || !test.explorer.takes_turns() {
+        if is_interrupted(reports, operation) || !test.capabilities().takes_turns() {
             continue;
         }
         if uses_value(reports, operation) {
@@ -278,7 +279,7 @@ pub(crate) fn gaps_of_operations(test: &Test, reports: &[Report]) -> Vec<Gap> {
             }
         } else if !is_in(|report| &report.interruptible) {
             // An explorer rightly does not switch at an access that conflicts with no other, but it must see that.
-            let reason = format!("no thread could run in the middle of `{name}` {}", test.explorer.place());
+            let reason = format!("no thread could run in the middle of `{name}` {}", test.explorer.place);
             gaps.push(UNINTERRUPTED_OPERATION.gap_of(&name, reason));
         }
     }
@@ -330,11 +331,11 @@ const MAX_RESULT_CHARS: usize = 40;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::explorer::Real;
+    use crate::explorer::REAL;
 
     #[test]
     fn real_threads_need_a_second_processor() {
-        let gaps = |processors| gaps_of_real_threads(&Options { processors, ..Options::new(&Real) });
+        let gaps = |processors| gaps_of_real_threads(&Options { processors, ..Options::new(&REAL.capabilities) });
         assert_eq!(gaps(1).iter().map(Gap::name).collect::<Vec<_>>(), ["one-processor"]);
         assert_eq!(gaps(2), []);
     }

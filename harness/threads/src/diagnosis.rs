@@ -1,6 +1,6 @@
 //! Tells whether the object or a limit of the explorer has ended an execution, and names the remedy.
 
-use crate::explorer::{Explorer, STACK_BYTES, Trace};
+use crate::explorer::{Capabilities, STACK_BYTES, Trace};
 use crate::protocol::{Failure, Kind};
 use crate::value;
 use proofmark_base::panic_text::{panic_text, place_of};
@@ -9,7 +9,7 @@ use proofmark_base::process::message_of;
 use std::any::Any;
 use std::panic::PanicHookInfo;
 
-pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Failure {
+pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, capabilities: &Capabilities) -> Failure {
     let message = message_of(panic);
     let place = place_of(panic);
     match panics::evidence_of(&message) {
@@ -36,7 +36,7 @@ pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, explorer: &dyn Explorer) -> Fa
             Kind::Leak,
             format!("{message}\nIf it defers drops, as with epochs, pass `call.number()` instead of `call.value()`."),
         ),
-        PanicKind::Wrong(_) => of_assertion(&message, &place, explorer),
+        PanicKind::Wrong(_) => of_assertion(&message, &place, capabilities),
     }
 }
 
@@ -58,8 +58,8 @@ pub(crate) fn stack_overflow() -> String {
 
 /// Blames our own pause in a write, if there is one. Its thread may hold a lock or a thread-local of std, which the
 /// others cannot get while they run on the same real thread.
-pub(crate) fn of_pause(explorer: &dyn Explorer) -> Option<Failure> {
-    if !explorer.shares_thread() {
+pub(crate) fn of_pause(capabilities: &Capabilities) -> Option<Failure> {
+    if !capabilities.shares_thread() {
         return None;
     }
     let place = value::unfinished_write()?;
@@ -111,7 +111,7 @@ fn of_deadlock(message: &str, place: &str) -> Failure {
     Failure::new(Kind::Deadlock, "all threads are blocked")
 }
 
-fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure {
+fn of_assertion(message: &str, place: &str, capabilities: &Capabilities) -> Failure {
     let says = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
     let text = format!("{message} ({place})");
     if message.starts_with(value::OVERLAP) {
@@ -126,9 +126,9 @@ fn of_assertion(message: &str, place: &str, explorer: &dyn Explorer) -> Failure 
         let advice = "The closures run on other threads, which have no runtime even under `#[tokio::test]`. Leave out \
                       timers and tasks, or call `block_on` of your own runtime in an `operation` of `Threads::real`.";
         Failure::new(Kind::Unusable, format!("{text}\n{advice}"))
-    } else if says(&["already borrowed", "already mutably borrowed"]) && explorer.shares_thread() {
+    } else if says(&["already borrowed", "already mutably borrowed"]) && capabilities.shares_thread() {
         let text = format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}");
-        of_pause(explorer).unwrap_or_else(|| Failure::new(Kind::Panic, text))
+        of_pause(capabilities).unwrap_or_else(|| Failure::new(Kind::Panic, text))
     } else {
         let mut failure = Failure::new(Kind::Panic, text).caused_by([place.to_owned()]);
         failure.evidence.place = Some(place.to_owned());

@@ -1,7 +1,7 @@
 //! Runs a scenario once, and records its history.
 
 use crate::executor::{Executor, poll};
-use crate::explorer::{Task, visible};
+use crate::explorer::{Explorer, Task, visible};
 use crate::protocol::Purpose;
 use crate::scenario::{Mode, Scenario, Step};
 use crate::schedule::Schedule;
@@ -186,7 +186,7 @@ impl Program {
             log,
             handles,
             executor,
-            tick: explorer.ticker(is_timed),
+            tick: explorer.runner.ticker(is_timed),
             is_timed,
         });
         match pass {
@@ -216,7 +216,7 @@ impl Execution {
             Box::new(move || run.run_thread(thread)) as Task
         };
         value::pause_writes(self.log.pauses_writes);
-        program.test.explorer.parallel((0..program.threads.len()).map(task).collect());
+        program.test.explorer.runner.parallel((0..program.threads.len()).map(task).collect());
         value::pause_writes(false);
         if self.is_timed {
             // This tells loom that the final calls follow all others, so that it does not try to reorder them.
@@ -228,11 +228,11 @@ impl Execution {
     }
 
     fn call_alone(&self, calls: impl Iterator<Item = usize>) {
-        let explorer = self.program.test.explorer;
+        let tracer = self.program.test.explorer.tracer;
         for call in calls {
-            let earlier_reads = explorer.clock_reads();
+            let earlier_reads = tracer.clock_reads();
             self.call(call, None);
-            if explorer.clock_reads() != earlier_reads {
+            if tracer.clock_reads() != earlier_reads {
                 lock(&self.log.clock_readers).push(call);
             }
         }
@@ -285,7 +285,7 @@ impl Execution {
             }
         };
 
-        if thread.is_some() && self.is_timed && self.program.test.explorer.is_exhaustive() {
+        if thread.is_some() && self.is_timed && self.program.test.capabilities().has_weak_memory {
             (self.tick)();
         }
         let unfinished = if self.executor.is_stuck() { Outcome::Stuck } else { Outcome::NotReady };
@@ -293,25 +293,25 @@ impl Execution {
     }
 
     /// Runs the object's code, and notes whether another thread ran or could have run meanwhile. A switch in our own
-    /// waker does not count, but the scheduler never switches there.
+    /// waker does not count, but an explorer that sees std never switches there.
     fn watch<R>(&self, call: usize, code: impl FnOnce() -> R) -> R {
-        let explorer = self.program.test.explorer;
+        let Explorer { capabilities, tracer, .. } = self.program.test.explorer;
         let code = || visible(code);
         let start = self.log.now();
-        let earlier_accesses = explorer.accesses();
+        let earlier_accesses = tracer.accesses();
         // Real threads would mix their accesses, and contend for the lock of the values.
-        let is_watched = explorer.takes_turns() && self.program.thread_of(call).is_some();
+        let is_watched = capabilities.takes_turns() && self.program.thread_of(call).is_some();
         let (result, uses_value) = if is_watched { value::watch(code) } else { (code(), false) };
         // After a switch, another thread may be the one that has used the value.
         let has_switched = self.log.now() != start;
         if uses_value && !has_switched {
             lock(&self.log.value_users).push(call);
         }
-        if explorer.is_scheduler() || !self.executor.has_woken() {
+        if capabilities.sees_std || !self.executor.has_woken() {
             if has_switched {
                 lock(&self.log.interrupted).push(call);
             }
-            if is_watched && explorer.accesses() != earlier_accesses {
+            if is_watched && tracer.accesses() != earlier_accesses {
                 lock(&self.log.interruptible).push(call);
             }
         }

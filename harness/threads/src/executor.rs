@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 
 pub(crate) struct Executor {
-    explorer: &'static dyn Explorer,
+    explorer: &'static Explorer,
     threads: Mutex<Vec<Status>>,
     is_stuck: AtomicBool,
     has_woken: Arc<AtomicBool>,
@@ -34,7 +34,7 @@ struct Task {
 }
 
 impl Executor {
-    pub(crate) fn new(explorer: &'static dyn Explorer, threads: usize) -> Self {
+    pub(crate) fn new(explorer: &'static Explorer, threads: usize) -> Self {
         let threads = Mutex::new((0..threads).map(|_| Status::Running).collect());
         Self {
             explorer,
@@ -48,13 +48,13 @@ impl Executor {
     /// Polls after each wakeup. Returns `None` if no thread is left to wake this one.
     pub(crate) fn block_on(&self, thread: usize, poll: &mut dyn FnMut(&Waker) -> Option<String>) -> Option<String> {
         let task = Arc::new(Task {
-            signal: self.explorer.signal(),
+            signal: self.explorer.runner.signal(),
             wakeups: Mutex::new(0),
             has_woken: Arc::clone(&self.has_woken),
         });
-        if self.explorer.is_scheduler() {
+        if self.explorer.capabilities.sees_std {
             // The count of an `Arc` is two words before its content. If that changes, the search only takes longer.
-            self.explorer.ignore(Arc::as_ptr(&task).addr() - 2 * size_of::<usize>());
+            self.explorer.runner.ignore(Arc::as_ptr(&task).addr() - 2 * size_of::<usize>());
             lock(&self.ignored).push(Arc::clone(&task));
         }
         let waker = Waker::from(Arc::clone(&task));
@@ -70,7 +70,7 @@ impl Executor {
             }
             self.set(thread, Status::Running);
             if seen > MAX_WAKEUPS_WITHOUT_YIELD {
-                self.explorer.yield_now();
+                self.explorer.runner.yield_now();
             }
         }
     }
@@ -86,7 +86,7 @@ impl Executor {
             if response.is_some() {
                 break;
             }
-            while !self.explorer.settle() {}
+            while !self.explorer.runner.settle() {}
             if !is_woken.0.swap(false, Ordering::Relaxed) {
                 break;
             }
@@ -111,11 +111,11 @@ impl Executor {
     fn set(&self, thread: usize, status: Status) {
         lock(&self.threads)[thread] = status;
         // A thread of the object may still wake a sleeper.
-        while !self.sleepers().is_empty() && !self.explorer.settle() {}
+        while !self.sleepers().is_empty() && !self.explorer.runner.settle() {}
 
         let sleepers = self.sleepers();
         if !sleepers.is_empty() && !self.is_stuck.swap(true, Ordering::SeqCst) {
-            self.explorer.stop_branching();
+            self.explorer.runner.stop_branching();
             for task in sleepers {
                 task.wake();
             }

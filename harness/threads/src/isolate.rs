@@ -3,7 +3,7 @@
 //! Unwinding through an explorer may abort the process, so a thread that panics never leaves the panic hook.
 
 use crate::execution::{Log, Pass, Program, Record};
-use crate::explorer::{self, Explorer, Plan};
+use crate::explorer::{self, Explorer, Plan, RaceCheck};
 use crate::gaps::UNCHECKED_WRITE;
 use crate::protocol::{Extent, Failure, Kind, Report};
 use crate::schedule::Schedule;
@@ -51,7 +51,7 @@ pub(crate) struct Exploration {
 }
 
 /// Sets the panic hook of a child process. The calling thread must be the one that calls [`explore`].
-pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
+pub(crate) fn catch_panics(explorer: &'static Explorer) {
     let judge = thread::current().id();
     panic::set_hook(Box::new(move |panic| {
         let _hidden = explorer::hide();
@@ -62,13 +62,13 @@ pub(crate) fn catch_panics(explorer: &'static dyn Explorer) {
             return;
         }
 
-        let failure = diagnosis::of_panic(panic, explorer);
+        let failure = diagnosis::of_panic(panic, &explorer.capabilities);
         if thread::current().id() == judge {
             let failure = Failure::new(Kind::Unusable, format!("the specification panics: {}", failure.text));
             Report { failure: Some(failure), ..Report::default() }.send();
             process::exit(0);
         }
-        explorer.trace_panic();
+        explorer.tracer.trace_panic();
         abandon(failure);
     }));
 }
@@ -130,7 +130,7 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
         let shared = Arc::clone(&shared);
         Arc::new(move || {
             program.execute(&pass, begin_execution(&program, &shared, traced));
-            if test.explorer.has_yielded() {
+            if test.explorer.tracer.has_yielded() {
                 lock(&shared).has_yielded = true;
             }
         })
@@ -144,21 +144,21 @@ pub(crate) fn explore(program: &Arc<Program>, pass: &Pass, traced: Option<u64>) 
             purpose: program.purpose,
             ..Plan::new(&test.options, threads)
         };
-        let extent = test.explorer.explore(&plan, body);
+        let extent = test.explorer.runner.explore(&plan, body);
         finish_execution(&program, &state);
         extent
     });
     let end = supervise(test, &shared, &worker.ended);
 
     let mut exploration = mem::take(&mut *lock(&shared));
-    exploration.doubt = test.explorer.doubt();
-    exploration.schedules = test.explorer.take_schedules();
+    exploration.doubt = test.explorer.tracer.doubt();
+    exploration.schedules = test.explorer.tracer.take_schedules();
     match end {
         Ok(()) => {
             exploration.extent = worker.result();
             // A thread of std takes a lock as it ends, for which a scheduled one must not wait. Under the other
             // explorers, it runs the destructors of the object's thread-locals, and may never end.
-            if test.explorer.is_scheduler() {
+            if test.capabilities().sees_std {
                 let _ = worker.thread.join();
             }
         }
@@ -186,7 +186,7 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
             return end.and_then(|()| check_memory(&test.options));
         }
 
-        if let Some(signal) = test.explorer.crash() {
+        if let Some(signal) = test.explorer.tracer.crash() {
             return Err(Failure::new(Kind::Abort, format!("a thread crashes with {signal}")));
         }
 
@@ -195,7 +195,7 @@ fn supervise(test: &Test, shared: &Mutex<Exploration>, ended: &Receiver<Result<(
         let previous = mem::replace(&mut executions, lock(shared).executions);
         idle_time = if previous == executions { idle_time + interval } else { Duration::ZERO };
         if idle_time >= max_pause
-            && let Some(failure) = diagnosis::of_pause(test.explorer)
+            && let Some(failure) = diagnosis::of_pause(test.capabilities())
         {
             return Err(failure);
         }
@@ -236,16 +236,18 @@ fn begin_execution(program: &Program, shared: &Mutex<Exploration>, traced: Optio
     value::reset(program.test.explorer);
 
     let mut exploration = lock(shared);
-    // The other half of the executions keep the object's own timing. A schedule needs the same pauses each time.
-    let explorer = program.test.explorer;
-    let pauses_writes = explorer.is_scheduler() || (!explorer.is_exhaustive() && exploration.executions % 2 == 1);
+    let pauses_writes = match program.test.capabilities().race_check {
+        RaceCheck::Cells => false,
+        RaceCheck::AlternatePauses => exploration.executions % 2 == 1,
+        RaceCheck::Pauses => true,
+    };
     let log = Arc::new(Log::new(program.calls.len(), pauses_writes));
     exploration.current = Some(Arc::clone(&log));
     exploration.executions += 1;
     output::begin_execution();
     if traced == Some(exploration.executions) {
         let log = Arc::clone(&log);
-        program.test.explorer.start_trace(Box::new(move || log.now()));
+        program.test.explorer.tracer.start_trace(Box::new(move || log.now()));
     }
     log
 }
@@ -259,7 +261,7 @@ fn finish_execution(program: &Program, shared: &Mutex<Exploration>) {
     exploration.histories.entry(log.history()).or_insert(number);
     exploration.clock_readers.extend(&*lock(&log.clock_readers));
     // A switch in our own pause does not show that the explorer sees the object.
-    if !(log.pauses_writes && program.test.explorer.shares_thread()) {
+    if !(log.pauses_writes && program.test.capabilities().shares_thread()) {
         exploration.interrupted.extend(&*lock(&log.interrupted));
         exploration.interruptible.extend(&*lock(&log.interruptible));
         let users = lock(&log.value_users);

@@ -55,12 +55,11 @@ impl Child {
         let input = file.try_clone().map_err(unprepared)?.into();
         let mut command = process::test_command(name).map_err(unprepared)?;
         command.env(CHILD_VARIABLE, "1");
+        test.explorer.runner.prepare_command(&mut command);
         let mut limit = job.time_left;
-        if test.explorer.is_scheduler() {
-            // The child stops by itself, and then judges its histories.
+        if test.capabilities().stops_at_time_limit {
+            // The child still has to judge its histories.
             limit = limit.saturating_add(test.options.run_timeout);
-            // glibc then overwrites new and freed memory, so that a use after free has an effect.
-            command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
         }
 
         if job.records_output {
@@ -92,7 +91,7 @@ impl Child {
         };
         let timeline = Timeline::of_program(&Program::new(test, scenario, job.purpose));
         // shuttle's coroutines have a guard page, but no handler that names an overflow.
-        let may_overflow = test.explorer.shares_thread() && why.contains("SIGSEGV");
+        let may_overflow = test.capabilities().shares_thread() && why.contains("SIGSEGV");
         let why = if may_overflow { format!("{why}\nPerhaps {}", diagnosis::stack_overflow()) } else { why };
         Failure::new(Kind::Abort, why).with_timeline(timeline)
     }

@@ -19,7 +19,7 @@ pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> 
         stated: panic.map(|(file, line)| Place { file: file.to_owned(), line: Some(line) }),
         steps: vec![Step { action: "the object is created".to_owned(), ..Step::default() }],
         output: failure.evidence.output.clone(),
-        repeat: Repeat { alias: if test.explorer.is_scheduler() { Some("test-threads") } else { None } },
+        repeat: Repeat { alias: test.explorer.alias },
         ..Page::default()
     };
 
@@ -30,11 +30,9 @@ pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> 
         if timeline.rows.iter().any(|row| row.content == Content::Planned) {
             page.notes.push("The process has died, so these are the planned calls, and their order is unknown.".into());
         }
-        if test.explorer.is_scheduler() {
-            page.notes.push(NAMES.to_owned());
-        }
+        page.notes.extend(test.explorer.legend.map(str::to_owned));
     }
-    page.notes.push(format!("The scenario `{scenario}` ran {}.", test.explorer.place()));
+    page.notes.push(format!("The scenario `{scenario}` ran {}.", test.explorer.place));
     page
 }
 
@@ -121,6 +119,3 @@ fn excerpt(file: &str, labels: &BTreeMap<usize, String>) -> Option<Section> {
 
 const LINES_BEFORE: usize = 8;
 const LINES_AFTER: usize = 2;
-
-const NAMES: &str =
-    "Names such as `a1` stand for atomics, and `p1` for pointers. Accesses that cannot conflict are left out.";

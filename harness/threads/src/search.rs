@@ -106,7 +106,7 @@ struct Search<'a> {
     /// The functions whose weak exchanges may fail.
     weak_exchanges: Vec<Range<isize>>,
     started: Instant,
-    /// The time at which the scheduler has ended its search, and begun to shrink the failures.
+    /// The time at which a search that goes on after bugs has ended, and begun to shrink the failures.
     shrinking_since: OnceLock<Instant>,
     pace: Pace,
     /// The first bug of a search that goes on.
@@ -141,7 +141,7 @@ impl Search<'_> {
             *text = format!("{text}\n{}", self_test::NO_LOG);
         }
         if let Ok(summary) = &mut result
-            && self.test.explorer.is_scheduler()
+            && self.test.capabilities().fails_weak_exchanges
             && self.weak_exchanges.is_empty()
         {
             summary.text +=
@@ -156,16 +156,14 @@ impl Search<'_> {
         static PASSED: Mutex<BTreeMap<&str, Passed>> = Mutex::new(BTreeMap::new());
 
         let explorer = self.test.explorer;
-        if explorer.samples().is_empty() {
-            return Report::default();
-        }
-        if let Some((report, weak_exchanges)) = lock(&PASSED).get(explorer.place()) {
+        let Some(self_test) = explorer.self_test else { return Report::default() };
+        if let Some((report, weak_exchanges)) = lock(&PASSED).get(explorer.place) {
             self.weak_exchanges.clone_from(weak_exchanges);
             return report.clone();
         }
 
         let run = |search: &Self| search.run_job(&search.job(Vec::new()), &|| false).pop().unwrap_or_default();
-        self.weak_exchanges = explorer.find_weak_exchanges();
+        self.weak_exchanges = self_test.find_weak_exchanges();
         let mut report = run(self);
         // A debugger or an emulator may keep them from failing, or the compiler may have changed.
         if !self.weak_exchanges.is_empty() && !report.fails_weak_exchanges {
@@ -174,7 +172,7 @@ impl Search<'_> {
         }
         // A failure may be due to this test alone, for example to its `time_limit`.
         if report.failure.is_none() {
-            lock(&PASSED).insert(explorer.place(), (report.clone(), self.weak_exchanges.clone()));
+            lock(&PASSED).insert(explorer.place, (report.clone(), self.weak_exchanges.clone()));
         }
         report
     }
@@ -215,7 +213,7 @@ impl Search<'_> {
         let mut reports = self.check_generated(progress)?;
         // On a busy machine, real threads may have run one after another.
         for _ in 1..MAX_ATTEMPTS {
-            if test.explorer.takes_turns() || has_interleaved(&reports) {
+            if test.capabilities().takes_turns() || has_interleaved(&reports) {
                 break;
             }
             reports.truncate(pins);
@@ -270,7 +268,7 @@ impl Search<'_> {
 
         if progress.reports.iter().any(|report| report.skipped.is_some()) {
             pin.does_not_fit("a thread may legitimately block for ever");
-        } else if !self.test.explorer.takes_turns() {
+        } else if !self.test.capabilities().takes_turns() {
             // Real threads may just have missed the interleaving.
             pin.did_not_recur();
         } else if pin.passes_in(Some(self.name)) {
@@ -285,10 +283,10 @@ impl Search<'_> {
         self.check(&job, &[pinned.scenario], file, progress)
     }
 
-    /// Checks the small scenarios and the random ones, and returns all reports. Only the scheduler goes on after a bug.
+    /// Checks the small scenarios and the random ones, and returns all reports.
     fn check_generated(&self, mut progress: Progress) -> Result<Vec<Report>, Failure> {
         let small = generate::small(self.test).map_err(|why| Failure::new(Kind::Unusable, why))?;
-        let job = Job { continues: self.test.explorer.is_scheduler(), ..self.job(Vec::new()) };
+        let job = Job { continues: self.test.capabilities().continues_after_bugs, ..self.job(Vec::new()) };
         let mut end = self.check(&Job { prunes: true, ..job.clone() }, &small, None, &mut progress);
         if end.is_ok() && progress.findings.is_empty() {
             end = self.check(&job, &generate::random(self.test), None, &mut progress);
@@ -331,9 +329,10 @@ impl Search<'_> {
                 }
                 Some(failure) => {
                     let mut lines = vec![failure.with_table()];
-                    let explorer = self.test.explorer;
-                    if failure.kind == Kind::Hang && (explorer.is_scheduler() || !has_interleaved(&progress.reports)) {
-                        lines.push(explorer.remedy().to_owned());
+                    // An explorer that sees std also interleaves an object that waits in code which it cannot see.
+                    let may_be_unseen = self.test.capabilities().sees_std || !has_interleaved(&progress.reports);
+                    if failure.kind == Kind::Hang && may_be_unseen {
+                        lines.push(self.test.explorer.remedy.to_owned());
                     }
                     lines.push(format!("stopped at: {:?}", scenario.text(self.test)));
                     if report.extent.is_late {
@@ -399,7 +398,7 @@ impl Search<'_> {
 
     /// Shrinks a failure, and returns it with its smallest scenario.
     fn explain(&self, scenario: &Scenario, seed: u64, failure: Failure) -> (Scenario, Failure) {
-        if self.test.explorer.is_scheduler() {
+        if self.test.capabilities().continues_after_bugs {
             self.shrinking_since.get_or_init(Instant::now);
         }
         let run = |job: &Job| self.run_job(job, &|| false).pop().unwrap_or_default();

@@ -12,22 +12,23 @@ use std::sync::Arc;
 /// Runs the samples of an explorer. The caller must be a child process that catches panics.
 pub(crate) fn run(test: &'static Test) -> Report {
     let explorer = test.explorer;
+    let Some(self_test) = explorer.self_test else { return Report::default() };
     let unusable = |text| Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() };
-    let options = move || Options { max_branches: MAX_BRANCHES, runs: 1, ..Options::new(explorer) };
-    let fails_weak_exchanges = match isolate::catch(move || explorer.test_instrumentation(&options(), test.probe)) {
+    let options = move || Options { max_branches: MAX_BRANCHES, runs: 1, ..Options::new(&explorer.capabilities) };
+    let fails_weak_exchanges = match isolate::catch(move || self_test.test_instrumentation(&options(), test.probe)) {
         Ok(Ok(fails_weak_exchanges)) => fails_weak_exchanges,
         Ok(Err(reason)) | Err(Failure { text: reason, .. }) => return unusable(reason),
     };
 
-    for sample in explorer.samples() {
-        let ended = isolate::catch(move || explorer.explore(&Plan::new(&options(), 0), Arc::new(sample.body)));
+    for sample in self_test.samples() {
+        let ended = isolate::catch(move || explorer.runner.explore(&Plan::new(&options(), 0), Arc::new(sample.body)));
         if let Err(symptom) = compare(sample, ended.err()) {
-            let remedy = if explorer.is_scheduler() { "Update proofmark." } else { REMEDY };
-            return unusable(format!("the self-test {} fails, because {symptom}\n{remedy}", explorer.place()));
+            let remedy = self_test.remedy();
+            return unusable(format!("the self-test {} fails, because {symptom}\n{remedy}", explorer.place));
         }
     }
 
-    let can_trace = isolate::catch(move || explorer.can_trace(&options())).unwrap_or(false);
+    let can_trace = isolate::catch(move || self_test.can_trace(&options())).unwrap_or(false);
     Report { lacks_log: !can_trace, fails_weak_exchanges, ..Report::default() }
 }
 
@@ -46,7 +47,6 @@ fn compare(sample: &Sample, failure: Option<Failure>) -> Result<(), String> {
 pub(crate) const NO_LOG: &str = "note: loom's log is missing or has changed. Turn off tracing's features `max_level_*` \
     and `release_max_level_*` in tests, or use loom 0.7.3.\nA pass is still valid. But three threads that spin may \
     never finish, and loom's false alarms about `try_lock`, `SeqCst` and `store` are not recognised.";
-const REMEDY: &str = "Update proofmark, or select loom 0.7.3 or shuttle 0.9.12 with `cargo update --precise`.";
 /// Only an endless sample has more.
 const MAX_BRANCHES: usize = 100;
 

@@ -1,6 +1,7 @@
 //! Deletes the calls and the decisions that a failure does not need, and adds the switches of threads and the output.
 
 use crate::coverage::has_interleaved;
+use crate::explorer::RaceCheck;
 use crate::protocol::{Failure, Job, Kind, Purpose, Report};
 use crate::scenario::Scenario;
 use crate::schedule::Schedule;
@@ -18,19 +19,19 @@ pub(crate) struct Shrinker<'a> {
 impl Shrinker<'_> {
     /// Returns the smallest scenario that has the failure, and its report.
     pub(crate) fn explain(&self, scenario: &Scenario, failure: Failure) -> (Scenario, Failure) {
-        let explorer = self.test.explorer;
+        let capabilities = self.test.capabilities();
         let kind = failure.kind;
         let (mut smallest, mut failure) = self.delete_calls(scenario, failure);
-        if explorer.is_scheduler() {
+        if capabilities.has_schedules {
             failure = self.find_shorter_schedule(&smallest, failure);
             failure = self.delete_decisions(&smallest, failure);
             smallest.schedule.clone_from(&failure.schedule);
         } else {
             failure = self.record(self.job_of(&smallest), failure);
         }
-        if kind == Kind::Race && explorer.is_exhaustive() && self.is_never_interrupted(&smallest) {
+        if kind == Kind::Race && capabilities.race_check == RaceCheck::Cells && self.is_never_interrupted(&smallest) {
             failure.text += "\nloom sees no synchronisation between these calls at all, so this may be a false alarm. ";
-            failure.text += explorer.remedy();
+            failure.text += self.test.explorer.remedy;
         }
         (smallest, failure)
     }
@@ -97,9 +98,10 @@ impl Shrinker<'_> {
     /// Returns the failure of a job, if it is like the original one.
     fn repeat(&self, job: &Job, original: &Failure) -> Option<Failure> {
         let failure = (self.run)(job).failure?;
-        // The scheduler reports several panics, and each must keep its place.
-        let is_other_panic =
-            self.test.explorer.is_scheduler() && failure.kind == Kind::Panic && failure.causes != original.causes;
+        // A search that goes on reports several panics, and each must keep its place.
+        let is_other_panic = self.test.capabilities().continues_after_bugs
+            && failure.kind == Kind::Panic
+            && failure.causes != original.causes;
         let is_alike = (failure.kind == original.kind && !is_other_panic) || failure.kind == Kind::Unmodelled;
         is_alike.then_some(failure)
     }

@@ -1,15 +1,16 @@
 //! A test without the user's types, so that the engine is compiled only once.
 
-use crate::Call;
-use crate::explorer::{Explorer, Probe};
+use crate::explorer::{Capabilities, Explorer, Probe, Strategy};
 use crate::pin::Pin;
+use crate::{Call, Sequential};
 use proofmark_base::gaps::Accepted;
 use std::any::Any;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 pub(crate) struct Test {
-    pub explorer: &'static dyn Explorer,
+    pub explorer: &'static Explorer,
     pub create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>,
     pub probe: Probe,
     /// The user's roles, or else one role without a name, whose handles share the object.
@@ -21,6 +22,28 @@ pub(crate) struct Test {
 }
 
 impl Test {
+    pub(crate) fn new(
+        explorer: &'static Explorer,
+        create: Box<dyn Fn() -> Box<dyn Any> + Send + Sync>,
+        probe: Probe,
+    ) -> Self {
+        let options = Options::new(&explorer.capabilities);
+        Self {
+            explorer,
+            create,
+            probe,
+            roles: Vec::new(),
+            operations: Vec::new(),
+            specifications: Vec::new(),
+            options,
+            accepted: Accepted::default(),
+        }
+    }
+
+    pub(crate) fn capabilities(&self) -> &'static Capabilities {
+        &self.explorer.capabilities
+    }
+
     pub(crate) fn has_roles(&self) -> bool {
         self.roles.first().is_some_and(|role| !role.name.is_empty())
     }
@@ -63,18 +86,19 @@ pub(crate) struct Stated {
 
 impl Options {
     /// Returns the defaults for an explorer.
-    pub(crate) fn new(explorer: &dyn Explorer) -> Self {
+    pub(crate) fn new(capabilities: &Capabilities) -> Self {
+        let is_exhaustive = capabilities.strategy == Strategy::Exhaustive;
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             max_calls: 4,
             max_threads: 3,
             preemptions: 2,
-            max_branches: if explorer.is_exhaustive() { 5_000 } else { 100_000 },
-            random_scenarios: if explorer.is_exhaustive() { 0 } else { 100 },
+            max_branches: if is_exhaustive { 5_000 } else { 100_000 },
+            random_scenarios: if is_exhaustive { 0 } else { 100 },
             random_calls: 8,
             runs: 200,
             seed: 0,
-            processes: (processors / explorer.processors()).max(1),
+            processes: (processors / capabilities.processors).max(1),
             time_limit: Duration::MAX,
             run_timeout: Duration::from_secs(20),
             max_memory: None,
@@ -144,6 +168,24 @@ pub(crate) trait Explicit: Send + Sync {
     /// Returns a copy that has seen only the initial state, whose number is 0. With `merges`, equal states get the same
     /// number.
     fn start(&self, merges: bool) -> Transitions<'_>;
+}
+
+impl<S: Sequential<Operation = Call, Response = String> + Send + Sync> Explicit for S {
+    fn start(&self, merges: bool) -> Transitions<'_> {
+        let mut states = vec![self.initial()];
+        let mut numbers = HashMap::from([(self.initial(), 0)]);
+        Box::new(move |state, call, response| {
+            let next = self.after(&states[state], call, response)?;
+            if !merges {
+                states.push(next);
+                return Some(states.len() - 1);
+            }
+            Some(*numbers.entry(next).or_insert_with_key(|next| {
+                states.push(next.clone());
+                states.len() - 1
+            }))
+        })
+    }
 }
 
 /// `Sequential::after`, with numbered states.

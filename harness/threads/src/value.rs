@@ -71,7 +71,7 @@ impl Value {
         let _hidden = hide();
         let mut values = lock(&VALUES);
         let explorer = values.explorer.expect("a `Value` can be made only in the closures of `Threads`");
-        let cell = if values.ignores_races { None } else { explorer.cell() };
+        let cell = if values.ignores_races { None } else { explorer.runner.cell() };
         if let Some(cell) = &cell {
             cell.write();
         }
@@ -133,7 +133,7 @@ impl Drop for Value {
             IS_IN_DROP.store(false, Ordering::Relaxed);
         }
         // An assignment drops the old value before it writes the new one. Real threads can overlap there without help.
-        if values.explorer.is_some_and(Explorer::takes_turns) {
+        if values.explorer.is_some_and(|explorer| explorer.capabilities.takes_turns()) {
             pause_in_write(values, self.id, &"its drop");
         }
     }
@@ -144,10 +144,10 @@ fn pause_before_read(id: u64) {
     let values = lock(&VALUES);
     if values.pauses_writes
         && let Some(explorer) = values.explorer
-        && !explorer.shares_thread()
+        && !explorer.capabilities.shares_thread()
     {
         drop(values);
-        explorer.pause(id, false);
+        explorer.runner.pause(id, false);
     }
 }
 
@@ -159,13 +159,13 @@ fn pause_in_write(mut values: MutexGuard<'_, Values>, id: u64, place: Place) {
     {
         values.slot(id).unfinished_write = Some(place);
         drop(values);
-        explorer.pause(id, true);
+        explorer.runner.pause(id, true);
         lock(&VALUES).slot(id).unfinished_write = None;
     }
 }
 
 /// Forgets the values of the previous execution.
-pub(crate) fn reset(explorer: &'static dyn Explorer) {
+pub(crate) fn reset(explorer: &'static Explorer) {
     let mut values = lock(&VALUES);
     values.explorer = Some(explorer);
     values.first_id += values.slots.len() as u64;
@@ -220,7 +220,7 @@ pub(crate) fn check_for_leaks() {
 
 /// The values of the current execution. A process runs only one at a time.
 struct Values {
-    explorer: Option<&'static dyn Explorer>,
+    explorer: Option<&'static Explorer>,
     first_id: u64,
     slots: Vec<Slot>,
     pauses_writes: bool,

@@ -1,6 +1,7 @@
 //! All interleavings up to a number of preemptions, explored by loom.
 
-use super::{Body, Cell, Explorer, Plan, STACK_BYTES, Sample, Signal, Task, Trace, loom_log};
+use super::capabilities::{Capabilities, RaceCheck, Strategy, Threading};
+use super::{Body, Cell, Explorer, Plan, Runner, STACK_BYTES, Sample, SelfTest, Signal, Task, Trace, Tracer, loom_log};
 use crate::protocol::{Extent, Kind};
 use crate::test::Options;
 use loom::cell::UnsafeCell;
@@ -10,22 +11,28 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-pub(crate) struct Loom;
+pub(crate) static LOOM: Explorer = Explorer {
+    place: "under loom",
+    remedy: "The object must use the atomics and locks of loom 0.7. Most crates need RUSTFLAGS=\"--cfg loom\" for \
+             that, and some also their feature `loom`.",
+    alias: None,
+    legend: None,
+    capabilities: Capabilities {
+        threading: Threading::Coroutines,
+        strategy: Strategy::Exhaustive,
+        race_check: RaceCheck::Cells,
+        max_threads: 3,
+        has_weak_memory: true,
+        ..Capabilities::BASIC
+    },
+    runner: &Loom,
+    tracer: &Loom,
+    self_test: Some(&Loom),
+};
 
-impl Explorer for Loom {
-    fn place(&self) -> &'static str {
-        "under loom"
-    }
+struct Loom;
 
-    fn remedy(&self) -> &'static str {
-        "The object must use the atomics and locks of loom 0.7. Most crates need RUSTFLAGS=\"--cfg loom\" for that, and \
-         some also their feature `loom`."
-    }
-
-    fn is_exhaustive(&self) -> bool {
-        true
-    }
-
+impl Runner for Loom {
     fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         let is_abandoned = search(options, threads, options.preemptions, None, Arc::clone(&body));
         if is_abandoned {
@@ -73,14 +80,6 @@ impl Explorer for Loom {
         thread::yield_now();
     }
 
-    fn accesses(&self) -> u64 {
-        loom_log::branches()
-    }
-
-    fn has_yielded(&self) -> bool {
-        loom_log::yields() > 0
-    }
-
     fn signal(&self) -> Box<dyn Signal> {
         Box::<Counter>::default()
     }
@@ -92,6 +91,16 @@ impl Explorer for Loom {
     fn cell(&self) -> Option<Box<dyn Cell>> {
         Some(Box::new(UnsafeCell::new(())))
     }
+}
+
+impl Tracer for Loom {
+    fn accesses(&self) -> u64 {
+        loom_log::branches()
+    }
+
+    fn has_yielded(&self) -> bool {
+        loom_log::yields() > 0
+    }
 
     fn start_trace(&self, now: Box<dyn Fn() -> usize + Send>) {
         loom_log::start_trace(now);
@@ -100,7 +109,9 @@ impl Explorer for Loom {
     fn take_trace(&self) -> Trace {
         loom_log::take_trace()
     }
+}
 
+impl SelfTest for Loom {
     fn samples(&self) -> &'static [Sample] {
         &[
             Sample { name: "a correct program", failure: None, body: || () },

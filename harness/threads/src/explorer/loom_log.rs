@@ -3,7 +3,7 @@
 //! Its texts are no part of loom's API, and features of tracing can remove them. The self-test notices both.
 
 use super::frames::{self, Frame};
-use super::{Switch, Trace};
+use super::tracer::{Switch, Trace};
 use crate::lock;
 use std::backtrace::Backtrace;
 use std::collections::BTreeSet;

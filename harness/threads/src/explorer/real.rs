@@ -1,6 +1,6 @@
 //! Real threads.
 
-use super::{Body, Explorer, Plan, STACK_BYTES, Signal, Task};
+use super::{Body, Capabilities, Explorer, Plan, Runner, STACK_BYTES, Signal, Task, Tracer};
 use crate::protocol::Extent;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -8,25 +8,20 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 use std::{hint, thread};
 
-pub(crate) struct Real;
+pub(crate) static REAL: Explorer = Explorer {
+    place: "on real threads",
+    remedy: "On real threads, a deadlock or the lost wakeup of a `blocking` call looks like a hang.",
+    alias: None,
+    legend: None,
+    capabilities: Capabilities { processors: 3, ..Capabilities::BASIC },
+    runner: &Real,
+    tracer: &Real,
+    self_test: None,
+};
 
-impl Explorer for Real {
-    fn place(&self) -> &'static str {
-        "on real threads"
-    }
+struct Real;
 
-    fn remedy(&self) -> &'static str {
-        "On real threads, a deadlock or the lost wakeup of a `blocking` call looks like a hang."
-    }
-
-    fn shares_thread(&self) -> bool {
-        false
-    }
-
-    fn processors(&self) -> usize {
-        3
-    }
-
+impl Runner for Real {
     fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         let runs = if threads == 0 { 1 } else { options.runs };
         for _ in 0..runs {
@@ -79,6 +74,8 @@ impl Explorer for Real {
     }
 }
 
+impl Tracer for Real {}
+
 define_counter!();
 
 const PAUSE: Duration = Duration::from_micros(20);
@@ -96,7 +93,7 @@ mod tests {
     fn a_reader_waits_for_a_writer_that_enters_after_it() {
         const READS: u32 = 100;
 
-        value::reset(&Real);
+        value::reset(&REAL);
         let value = Value::new(0);
         value::pause_writes(true);
         let start = Instant::now();

@@ -21,38 +21,46 @@ mod trace;
 mod turns;
 mod unseen;
 
-use super::{Body, Explorer, Plan, Probe, Sample, Signal, Task, Trace};
+use super::capabilities::{Capabilities, RaceCheck, Strategy, Threading};
+use super::{Body, Explorer, Plan, Probe, Runner, Sample, SelfTest, Signal, Task, Trace, Tracer};
 use crate::lock;
 use crate::protocol::{Clock, Extent, Job, Kind};
 use crate::schedule::Schedule;
 use crate::test::Options;
 use proofmark_hooks as hooks;
 use std::ops::Range;
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 use std::{mem, thread};
 
-pub(crate) struct Scheduler;
+pub(crate) static SCHEDULER: Explorer = Explorer {
+    place: "under the scheduler",
+    remedy: "The scheduler switches threads at Rust's atomics, locks, parking and sleeps. It does not see C code, \
+             assembly or I/O, and a thread that waits there stops all others.",
+    alias: Some("test-threads"),
+    legend: Some(NAMES),
+    capabilities: Capabilities {
+        threading: Threading::Turns,
+        strategy: Strategy::Adaptive,
+        race_check: RaceCheck::Pauses,
+        fails_weak_exchanges: true,
+        sees_std: true,
+        detects_spins: true,
+        has_schedules: true,
+        continues_after_bugs: true,
+        stops_at_time_limit: true,
+        ..Capabilities::BASIC
+    },
+    runner: &Scheduler,
+    tracer: &Scheduler,
+    self_test: Some(&Scheduler),
+};
 
-impl Explorer for Scheduler {
-    fn place(&self) -> &'static str {
-        "under the scheduler"
-    }
+struct Scheduler;
 
-    fn remedy(&self) -> &'static str {
-        "The scheduler switches threads at Rust's atomics, locks, parking and sleeps. It does not see C code, assembly \
-         or I/O, and a thread that waits there stops all others."
-    }
-
-    fn is_scheduler(&self) -> bool {
-        true
-    }
-
-    fn shares_thread(&self) -> bool {
-        false
-    }
-
+impl Runner for Scheduler {
     fn explore(&self, plan: &Plan<'_>, body: Body) -> Extent {
         hooks::stay_on_processor();
         lock(&SCHEDULES).clear();
@@ -83,22 +91,6 @@ impl Explorer for Scheduler {
         turns::give_way();
     }
 
-    fn accesses(&self) -> u64 {
-        turns::with_state(|state| state.atomics)
-    }
-
-    fn clock_reads(&self) -> u32 {
-        turns::with_state(|state| state.clock_reads)
-    }
-
-    fn has_yielded(&self) -> bool {
-        turns::with_state(|state| state.has_spun)
-    }
-
-    fn doubt(&self) -> Option<&'static str> {
-        turns::doubt()
-    }
-
     fn pause(&self, value: u64, is_write: bool) {
         turns::access_value(value, is_write);
     }
@@ -115,34 +107,9 @@ impl Explorer for Scheduler {
         turns::with_state(|state| state.is_branching = false);
     }
 
-    fn start_trace(&self, now: Box<dyn Fn() -> usize + Send>) {
-        turns::with_state(|state| state.recorder = Some(trace::Recorder::new(now)));
-    }
-
-    fn trace_panic(&self) {
-        turns::record_panic();
-    }
-
-    fn take_trace(&self) -> Trace {
-        turns::take_recorder().map_or_default(trace::Recorder::into_trace)
-    }
-
-    fn take_schedules(&self) -> Vec<Schedule> {
-        let mut schedules = mem::take(&mut *lock(&SCHEDULES));
-        // This is that of an execution which has not finished, if there is one.
-        schedules.push(turns::with_state(|state| state.schedule.clone()));
-        schedules
-    }
-
-    fn samples(&self) -> &'static [Sample] {
-        &[
-            Sample { name: "a correct program", failure: None, body: || () },
-            Sample { name: "a deadlock", failure: Some(Kind::Deadlock), body: || super::visible(thread::park) },
-        ]
-    }
-
-    fn find_weak_exchanges(&self) -> Vec<Range<isize>> {
-        hooks::find_weak_exchanges()
+    fn prepare_command(&self, command: &mut Command) {
+        // glibc then overwrites new and freed memory, so that a use after free has an effect.
+        command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
     }
 
     fn prepare_process(&self, job: &Job) {
@@ -156,9 +123,59 @@ impl Explorer for Scheduler {
             }
         }
     }
+}
+
+impl Tracer for Scheduler {
+    fn accesses(&self) -> u64 {
+        turns::with_state(|state| state.atomics)
+    }
+
+    fn clock_reads(&self) -> u32 {
+        turns::with_state(|state| state.clock_reads)
+    }
+
+    fn has_yielded(&self) -> bool {
+        turns::with_state(|state| state.has_spun)
+    }
 
     fn crash(&self) -> Option<&'static str> {
         hooks::crash()
+    }
+
+    fn doubt(&self) -> Option<&'static str> {
+        turns::doubt()
+    }
+
+    fn take_schedules(&self) -> Vec<Schedule> {
+        let mut schedules = mem::take(&mut *lock(&SCHEDULES));
+        // This is that of an execution which has not finished, if there is one.
+        schedules.push(turns::with_state(|state| state.schedule.clone()));
+        schedules
+    }
+
+    fn start_trace(&self, now: Box<dyn Fn() -> usize + Send>) {
+        turns::with_state(|state| state.recorder = Some(trace::Recorder::new(now)));
+    }
+
+    fn trace_panic(&self) {
+        turns::record_panic();
+    }
+
+    fn take_trace(&self) -> Trace {
+        turns::take_recorder().map_or_default(trace::Recorder::into_trace)
+    }
+}
+
+impl SelfTest for Scheduler {
+    fn samples(&self) -> &'static [Sample] {
+        &[
+            Sample { name: "a correct program", failure: None, body: || () },
+            Sample { name: "a deadlock", failure: Some(Kind::Deadlock), body: || super::visible(thread::park) },
+        ]
+    }
+
+    fn find_weak_exchanges(&self) -> Vec<Range<isize>> {
+        hooks::find_weak_exchanges()
     }
 
     fn test_instrumentation(&self, options: &Options, probe: Probe) -> Result<bool, String> {
@@ -167,6 +184,10 @@ impl Explorer for Scheduler {
         }
         // Ours shows that the flags have reached the dependencies too.
         run_probe(options, super::probe::<()>).and_then(|_| run_probe(options, probe))
+    }
+
+    fn remedy(&self) -> &'static str {
+        "Update proofmark."
     }
 }
 
@@ -210,6 +231,8 @@ static SCHEDULES: Mutex<Vec<Schedule>> = Mutex::new(Vec::new());
 /// The time of the `time_limit`.
 static DEADLINE: OnceLock<Instant> = OnceLock::new();
 
+const NAMES: &str =
+    "Names such as `a1` stand for atomics, and `p1` for pointers. Accesses that cannot conflict are left out.";
 const NOT_INSTRUMENTED: &str = concat!(
     "this build is not instrumented, so the scheduler cannot see atomics. Add this to .cargo/config.toml, and run \
      `cargo test-threads`:\n\n[alias]\ntest-threads = [\"test\", \"--target-dir\", \"target/threads\", \"--config\", \"",

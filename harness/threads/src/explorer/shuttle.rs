@@ -1,24 +1,29 @@
 //! Random interleavings, chosen by shuttle.
 
-use super::{Body, Explorer, Plan, STACK_BYTES, Sample, Signal, Task};
+use super::capabilities::{Capabilities, Threading};
+use super::{Body, Explorer, Plan, Runner, STACK_BYTES, Sample, SelfTest, Signal, Task, Tracer};
 use crate::protocol::{Extent, Kind};
 use shuttle::scheduler::{PctScheduler, RandomScheduler};
 use shuttle::sync::{Condvar, Mutex};
-use shuttle::{Config, FailurePersistence, MaxSteps, Runner, thread};
+use shuttle::{Config, FailurePersistence, MaxSteps, thread};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(crate) struct Shuttle;
+pub(crate) static SHUTTLE: Explorer = Explorer {
+    place: "under shuttle",
+    remedy: "The object must use the atomics and locks of shuttle 0.9: enable the feature or `--cfg` that selects \
+             them.",
+    alias: None,
+    legend: None,
+    capabilities: Capabilities { threading: Threading::Coroutines, ..Capabilities::BASIC },
+    runner: &Shuttle,
+    tracer: &Shuttle,
+    self_test: Some(&Shuttle),
+};
 
-impl Explorer for Shuttle {
-    fn place(&self) -> &'static str {
-        "under shuttle"
-    }
+struct Shuttle;
 
-    fn remedy(&self) -> &'static str {
-        "The object must use the atomics and locks of shuttle 0.9: enable the feature or `--cfg` that selects them."
-    }
-
+impl Runner for Shuttle {
     fn explore(&self, &Plan { options, threads, .. }: &Plan<'_>, body: Body) -> Extent {
         let mut config = Config::new();
         config.stack_size = STACK_BYTES;
@@ -31,11 +36,12 @@ impl Explorer for Shuttle {
         let with_priorities = if threads > 1 { runs / 2 } else { 0 };
         let uniform = RandomScheduler::new_from_seed(options.seed, runs - with_priorities);
         let same_body = Arc::clone(&body);
-        Runner::new(uniform, config.clone()).run(move || same_body());
+        shuttle::Runner::new(uniform, config.clone()).run(move || same_body());
         if with_priorities > 0 {
             // A search of depth d changes the priorities d - 1 times.
             let depth = usize::from(options.preemptions) + 1;
-            Runner::new(PctScheduler::new_from_seed(options.seed, depth, with_priorities), config).run(move || body());
+            let priorities = PctScheduler::new_from_seed(options.seed, depth, with_priorities);
+            shuttle::Runner::new(priorities, config).run(move || body());
         }
         Extent::default()
     }
@@ -59,15 +65,19 @@ impl Explorer for Shuttle {
         thread::yield_now();
     }
 
+    fn signal(&self) -> Box<dyn Signal> {
+        Box::<Counter>::default()
+    }
+}
+
+impl Tracer for Shuttle {
     fn accesses(&self) -> u64 {
         // This also counts the times that the same thread has continued.
         shuttle::current::context_switches() as u64
     }
+}
 
-    fn signal(&self) -> Box<dyn Signal> {
-        Box::<Counter>::default()
-    }
-
+impl SelfTest for Shuttle {
     fn samples(&self) -> &'static [Sample] {
         &[
             Sample { name: "a correct program", failure: None, body: || () },

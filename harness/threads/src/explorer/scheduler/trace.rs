@@ -2,7 +2,7 @@
 
 use super::state::MAIN;
 use crate::explorer::frames::{self, Frame};
-use crate::explorer::{Note, Trace};
+use crate::explorer::tracer::{Note, Trace};
 use proofmark_check::text::{duration, plural};
 use proofmark_hooks::AtomicKind;
 use std::backtrace::Backtrace;
