@@ -43,7 +43,7 @@ const OTHERS: &[(&[&str], &[&[&str]])] = &[
     // The examples import what users do.
     (&["outbox", "spsc", "tutorials"], &[&["testing", "outbox"]]),
     (&["quorum"], &[&["sim"]]),
-    (&["transfers"], &[&["impl"]]),
+    (&["transfers"], &[&["impl", "test-support"]]),
     (&["counter", "tally"], &[&["raft-rs", "openraft"]]),
     // The recorders and the benchmarks have workspaces of their own, and nothing else may import them.
     (&["raft-runs"], &[&["base", "conform", "export", "mapping-raft-traces", "scenario"]]),
