@@ -1,4 +1,8 @@
 //! Explanations of counterexamples, rewritten for people.
+//!
+//! A stored counterexample has its explanation only as text, and gets the same report as a new one. So the sentences
+//! that are read here are a part of the stored format. `Divergence` of the vocabulary writes those about a
+//! specification, and `why_not_linearizable` of `proofmark-conform` those about a history.
 
 /// Splits the explanation of a divergence into its reason, which starts with the broken rule, and the state of the
 /// specification, which can be long. Stored files and JSON keep the explanation as it is.

@@ -1,10 +1,12 @@
 //! A [`Driver`] without its types, and the search that tests it.
 //!
-//! Nothing here is generic, so a user's test compiles only its own closures. Each module imports only those above it,
-//! and the [`Link`] itself.
+//! Nothing here is generic, so a user's test compiles only its own closures. The modules are listed from the bottom up.
+//! The whole [`Link`] goes only to `model_check`, `pin`, the experiment `scheduling` and the last four rows. The others
+//! get the parts that they need, or the `Context` that runs share.
 //!
 //! | Module | Job |
 //! | --- | --- |
+//! | `options` | what the user has chosen for the runs, and the tactics of the search |
 //! | `kinds`, `generator` | the kinds of an action; generated actions, and how to get one again |
 //! | `roles`, `determinism` | what the user has said about the actions; whether the model repeats its answers |
 //! | `graph` | the model's states and transitions, by number |
@@ -12,19 +14,24 @@
 //! | `record`, `moves` | what happened in a run, and how often for each kind |
 //! | `candidates` | the states that explain a run, and the actions that can be requested in all of them |
 //! | `exact`, `filter` | the states that comparisons get, and the comparisons, which remove candidates |
-//! | `machine`, `refusals`, `code` | where the user's closures run, the errors that they may return, and the closures |
+//! | `refusals`, `code` | the errors that the user's closures may return, and the closures |
 //! | `inbox`, `thread_tags`, `panics` | the panics of a run, those of other threads, and the hook |
 //! | `catcher` | that hook for tools without a link |
 //! | `map`, `plan`, `swarm`, `chooser` | where the code has been, and what a run requests next |
-//! | `conditions`, `journal`, `run` | what runs adapt to the code, their notes in a child process, and one run |
+//! | `job`, `conditions`, `journal` | a run as the search sees it, what runs adapt, and their notes in a child |
+//! | `machine`, `context` | where the code runs, and all that runs share |
+//! | `stepper`, `run` | the calls of the code, and one run |
+//! | `transcript`, `divergence`, `page`, `outcome` | a failure, for people and for files, and the result of a link |
 //! | `workers`, `experiments` | many runs on several threads, hangs, and whether a run is to blame |
 //! | `starts` | the first steps that have passed, which show if a run fails because of an earlier one |
+//! | `shrink`, `pin` | a shorter failure, and a saved one |
 //! | `tour_length` | the least number of steps that a tour needs |
 //! | `liveness`, `tally`, `progress`, `search` | the tour and the walks, and what they have covered or missed |
-//! | `transcript`, `divergence`, `shrink`, `pin`, `page` | a failure, for people and for files |
-//! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
+//! | `last_words` | code that ends the test's own process |
 //! | `test` | the verdict of a `#[test]` function |
-//! | `last_words`, `child` | code that ends the test's own process, or a child process |
+//! | `child` | the runs in a child process |
+//! | `simulator`, `crashes` | the simulated machines of crash points, and the runs without faults on them |
+//! | `recovery`, `symptom`, `incarnation` | the runs before and after a crash, which `proofmark-sim` arranges |
 
 mod candidates;
 mod catcher;
@@ -32,6 +39,8 @@ pub(crate) mod child;
 mod chooser;
 pub(crate) mod code;
 mod conditions;
+mod context;
+mod crashes;
 mod determinism;
 mod divergence;
 mod exact;
@@ -41,6 +50,7 @@ mod generator;
 mod graph;
 mod inbox;
 mod incarnation;
+mod job;
 mod journal;
 mod kinds;
 mod last_words;
@@ -49,6 +59,8 @@ mod machine;
 mod map;
 mod model_check;
 mod moves;
+mod options;
+mod outcome;
 mod page;
 mod panics;
 mod pin;
@@ -61,7 +73,9 @@ pub(crate) mod roles;
 mod run;
 mod search;
 mod shrink;
+mod simulator;
 mod starts;
+mod stepper;
 mod swarm;
 mod symptom;
 mod tally;
@@ -78,12 +92,14 @@ pub use divergence::{Divergence, KIND};
 pub use generator::{Generator, Source, Tree};
 pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RecoveringLink, Start};
-pub use machine::{Machine, Path, Stage};
+pub use options::Options;
+pub use outcome::{Outcome, Path, Verdict};
 pub use page::place_at_end;
 pub use pin::Replay;
 pub use progress::RunsProgress;
-pub use record::Fatal;
+pub use record::{Fatal, Pace};
 pub use recovery::Recovery;
+pub use simulator::{Simulator, Stage};
 pub use symptom::Symptom;
 pub use transcript::{Allowed, Failure, Rule, Transcript, TranscriptStep};
 
@@ -91,19 +107,20 @@ use super::gaps::{self, Gap};
 use super::isolation::Journal;
 use super::set_once;
 use crate::Config;
-use crate::driver::{Coverage, Driver};
+use crate::driver::Driver;
+use conditions::Conditions;
+use context::{Context, Invariants, Label, Properties};
 use graph::Graph;
+use machine::Machine;
+use options::Tactics;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::MemoryLimit;
-use proofmark_check::verdict::{self, Judgement};
+use proofmark_check::verdict;
 use proofmark_check::{AnyModel, Watch};
-use proofmark_vocabulary::Describe;
-use run::Context;
+use proofmark_vocabulary::{Describe, Formula};
 use search::Spent;
 use std::panic::Location;
-use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, Mutex, OnceLock};
 
 /// A model, and the code that it drives.
 #[derive(Clone)]
@@ -122,86 +139,7 @@ pub struct Link {
     test: Option<String>,
     pub(crate) code: code::Code,
     pub(crate) roles: roles::Roles,
-}
-
-/// The options of the runs.
-#[derive(Clone, Debug)]
-pub struct Options {
-    /// See [`Driver::threads`].
-    pub threads: usize,
-    /// See [`Driver::seed`].
-    pub seed: u64,
-    /// See [`Driver::walk_steps`].
-    pub walk_steps: Option<u64>,
-    /// See [`Driver::max_transitions`].
-    pub max_transitions: u64,
-    /// See [`Driver::sample`].
-    pub sample: Option<u64>,
-    /// See [`Driver::time_limit`].
-    pub timeout: Option<Duration>,
-    /// See [`Driver::step_timeout`].
-    pub step_timeout: Duration,
-    /// See [`Driver::pin_file`].
-    pub pins: Vec<PathBuf>,
-    /// See [`Driver::child_process`].
-    pub child_process: bool,
-    /// Whether a shrunk run is repeated between lines that mark its output. Only a test may print those.
-    pub marks_output: bool,
-    /// Number of steps that a run of the tour may take besides those for the model's depth.
-    tour_slack: usize,
-}
-
-impl Options {
-    /// Returns the length of a tour's runs, if they need this many steps to reach their first new transition.
-    fn tour_length(&self, depth: usize) -> usize {
-        2 * depth + self.tour_slack
-    }
-}
-
-/// The result of a link.
-pub struct Outcome {
-    /// The verdict.
-    pub verdict: Verdict,
-    /// The coverage, up to a failure.
-    pub coverage: Coverage,
-    /// The promises that the runs have not checked. The list is complete only if no other fault was found.
-    pub gaps: Vec<Gap>,
-    /// The check of the model's own properties; `None` if it has none, or if a pin has failed before.
-    pub model: Option<Judgement>,
-    /// The pins that have passed, and on a [`Machine`] also the other runs.
-    pub paths: Vec<Path>,
-    /// Whether the model's `==` is known to omit a variable.
-    pub omits_variables: bool,
-    /// The time of the runs, which counts towards the `time_limit`.
-    time: Duration,
-}
-
-impl Outcome {
-    fn without_search(verdict: Verdict) -> Self {
-        Self {
-            verdict,
-            coverage: Coverage::default(),
-            gaps: Vec::new(),
-            model: None,
-            paths: Vec::new(),
-            omits_variables: false,
-            time: Duration::ZERO,
-        }
-    }
-}
-
-/// The verdict of a link.
-pub enum Verdict {
-    /// The code follows the model.
-    Conforms,
-    /// A run has failed.
-    Diverges(Box<Divergence>),
-    /// The model's own check has failed, so the code was not run. [`Outcome::model`] has the result.
-    WrongModel,
-    /// The search was cut short. The text has the reason on its first line, and then advice.
-    Incomplete(String),
-    /// Something was never tested. The text has the reason on its first line, and then advice.
-    Vacuous(String),
+    machine: Arc<dyn Machine>,
 }
 
 impl Link {
@@ -213,23 +151,12 @@ impl Link {
             name: config.name.clone().unwrap_or_else(|| default_name.to_owned()),
             model,
             place: Location::caller(),
-            options: Options {
-                threads: config.options.threads,
-                seed: 0,
-                walk_steps: None,
-                max_transitions: 1_000_000,
-                sample: None,
-                timeout: None,
-                step_timeout: Duration::from_secs(20),
-                pins: Vec::new(),
-                child_process: false,
-                marks_output: false,
-                tour_slack: 200,
-            },
+            options: Options::new(config.options.threads),
             config,
             test: super::repeat::test_name(),
             code,
             roles: roles::Roles::default(),
+            machine: Arc::new(machine::Real),
         }
     }
 
@@ -267,36 +194,33 @@ impl Link {
     /// # Panics
     /// If the model, the runtime, or a closure that selects actions panics.
     pub fn run(&self, watch: &dyn Watch) -> Result<Outcome, String> {
-        let mut outcome = self.search_for_divergence(watch)?;
+        let mut outcome = self.run_ignoring_gaps(watch)?;
         if matches!(outcome.verdict, Verdict::Conforms) {
-            outcome.verdict = self.judge_gaps(&outcome.gaps, &mut outcome.coverage);
+            match self.config.accepted.check(&outcome.gaps) {
+                Ok(lines) => outcome.coverage.reservations.extend(lines),
+                Err(refusal) => {
+                    outcome.verdict = match refusal.verdict {
+                        gaps::Verdict::Incomplete => Verdict::Incomplete(refusal.text),
+                        gaps::Verdict::Vacuous => Verdict::Vacuous(refusal.text),
+                    };
+                }
+            }
         }
         Ok(outcome)
     }
 
-    /// Returns the verdict of a search that has found nothing wrong, and adds the accepted gaps to its coverage.
-    fn judge_gaps(&self, gaps: &[Gap], coverage: &mut Coverage) -> Verdict {
-        if let Some(reason) = self.code.panics.unexplained().or_else(|| self.code.refusals.unnamed()) {
-            return Verdict::Incomplete(reason);
+    /// Like [`Self::run`], but only lists the gaps.
+    fn run_ignoring_gaps(&self, watch: &dyn Watch) -> Result<Outcome, String> {
+        let mut outcome = self.search_for_divergence(watch)?;
+        if matches!(outcome.verdict, Verdict::Conforms)
+            && let Some(reason) = self.code.panics.unexplained().or_else(|| self.code.refusals.unnamed())
+        {
+            outcome.verdict = Verdict::Incomplete(reason);
         }
-        // A test of crash points first tries its faults, since a violation comes before a gap.
-        if self.code.machine.is_some() {
-            return Verdict::Conforms;
-        }
-
-        match self.config.accepted.check(gaps) {
-            Ok(lines) => {
-                coverage.reservations.extend(lines);
-                Verdict::Conforms
-            }
-            Err(refusal) => match refusal.verdict {
-                gaps::Verdict::Incomplete => Verdict::Incomplete(refusal.text),
-                gaps::Verdict::Vacuous => Verdict::Vacuous(refusal.text),
-            },
-        }
+        Ok(outcome)
     }
 
-    /// Like [`Self::run`], but ignores gaps.
+    /// Repeats the pins, and then searches. It also ignores the panics and errors that have failed no run.
     fn search_for_divergence(&self, watch: &dyn Watch) -> Result<Outcome, String> {
         self.code.validate()?;
         self.roles.validate()?;
@@ -316,18 +240,14 @@ impl Link {
 
     /// Computes the graph and tests the code. If the graph is large, some short walks come first.
     fn explore_and_test(&self, watch: &dyn Watch) -> Result<Outcome, String> {
-        let limit = self.graph_limit();
+        let Tactics { early_transitions, early_depth, .. } = self.options.tactics;
+        let limit = self.options.graph_limit();
         let max_memory = &self.max_memory();
         let mut spent = Spent::default();
         let mut graph = Graph::new(&self.model, &self.roles)?;
-        if self.code.machine.is_some() {
-            graph.explore(limit, max_memory, watch);
-            return self.test(graph, max_memory, &spent, watch);
-        }
-
-        graph.explore_to_depth(EARLY_DEPTH, limit.min(EARLY_TRANSITIONS), max_memory, watch);
-        let is_deep = graph.depth >= EARLY_DEPTH;
-        if graph.is_whole() || (limit <= EARLY_TRANSITIONS && !is_deep) {
+        graph.explore_to_depth(early_depth, limit.min(early_transitions), max_memory, watch);
+        let is_deep = graph.depth >= early_depth;
+        if graph.is_whole() || (limit <= early_transitions && !is_deep) {
             return self.test(graph, max_memory, &spent, watch);
         }
 
@@ -393,10 +313,12 @@ impl Link {
             }
         }
 
-        let context = Context::new(self, graph, model_cut.is_some());
+        let invariants = if model_cut.is_some() { Invariants::InAllRuns } else { Invariants::InGeneratedRuns };
+        let context = self.context(graph, invariants);
         context.conditions().inherit_memory_limit(*max_memory);
+        let adapts_to = |failed: &_| experiments::scheduling::adapt_to(self, &context, failed, watch);
         let Outcome { mut verdict, mut coverage, mut gaps, paths, omits_variables, time, .. } =
-            search::search(&context, spent, watch);
+            search::search(&context, spent, &adapts_to, watch);
         match &model {
             Some(judgement) => gaps.extend(super::verdict::gaps(judgement, &|name| self.model.trusts_boundary(name))),
             None => coverage.reservations.push("the model has no properties of its own".to_owned()),
@@ -412,6 +334,38 @@ impl Link {
             }
         }
         Ok(Outcome { verdict, coverage, gaps, model, paths, omits_variables, time })
+    }
+
+    /// Returns the parts that runs on this graph share, and installs the hook for their panics.
+    fn context(&self, graph: Graph, checked: Invariants) -> Arc<Context> {
+        let expected_failures = self.config.expected_failures.clone();
+        let mut invariants = Vec::new();
+        if checked == Invariants::InAllRuns || self.roles.generator.is_some() {
+            for claim in self.model.claims() {
+                let is_expected = expected_failures.iter().any(|name| name == claim.name);
+                if !is_expected && let Formula::Always(holds) = claim.formula {
+                    invariants.push((claim.name, holds));
+                }
+            }
+        }
+
+        panics::install_hook();
+        Arc::new(Context {
+            label: Label { name: self.name.clone(), place: self.place, test: self.test.clone() },
+            graph,
+            properties: Properties { expected_failures, invariants, checked },
+            code: self.code.clone(),
+            machine: Arc::clone(&self.machine),
+            options: self.options.clone(),
+            conditions: Mutex::new(Conditions::new(self.config.options.clone())),
+            journal: self.journal(),
+            fatal_call: OnceLock::new(),
+        })
+    }
+
+    /// Returns the journal, if the runs must keep one.
+    fn journal(&self) -> Option<&'static Journal> {
+        if self.options.child_process { self.machine.journal() } else { None }
     }
 
     /// Repeats a saved failure.
@@ -433,13 +387,11 @@ impl Link {
         let mut add = |name: &str, reason: &str| {
             gaps.push(gaps::UNUSED_OPTION.gap_of(name, format!("`{name}` has no effect, since {reason}")));
         };
-        let is_simulated = self.code.machine.is_some();
 
-        // On a machine, it also sets the length of the long walk.
-        if self.options.sample.is_some() && self.options.walk_steps.is_some() && !is_simulated {
+        if self.options.sample.is_some() && self.options.walk_steps.is_some() {
             add("walk_steps", "`sample` sets the number of steps");
         }
-        if self.options.child_process && (is_simulated || Journal::get().is_none()) {
+        if self.options.child_process && self.journal().is_none() {
             add("child_process", "only `Driver::assert_ok` starts a child");
         }
         if !self.checks_model() {
@@ -448,13 +400,6 @@ impl Link {
             }
         }
         gaps
-    }
-
-    /// Returns the number of transitions up to which the model is searched before the runs.
-    fn graph_limit(&self) -> u64 {
-        // A small sample should not wait long for a large model.
-        let of_sample = self.options.sample.map_or(u64::MAX, |steps| steps.saturating_mul(10).max(10_000));
-        self.options.max_transitions.min(of_sample)
     }
 
     /// Returns the limit on memory of its `Config`.
@@ -468,9 +413,7 @@ impl Link {
     }
 }
 
-/// The size or depth of a graph from which walks with this many steps come before the rest of it.
-const EARLY_TRANSITIONS: u64 = 100_000;
-const EARLY_DEPTH: u32 = 1_000;
+/// Number of steps of the walks that come before the rest of a large graph.
 const EARLY_STEPS: u64 = 1_000;
 /// Those walks get at most a tenth of the steps and of the time that the user allows.
 const EARLY_DIVISOR: u32 = 10;

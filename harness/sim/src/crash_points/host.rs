@@ -19,7 +19,7 @@ use crate::kernel::world::{self, World};
 use crate::kernel::{fs, process, system, threads};
 use proofmark_base::lock;
 use proofmark_check::AnyState;
-use proofmark_engine::internal::link::{Ended, Fatal, Incarnation, Machine, RecoveringLink, Stage, Symptom};
+use proofmark_engine::internal::link::{Ended, Fatal, Incarnation, RecoveringLink, Simulator, Stage, Symptom};
 use proofmark_hooks::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
@@ -145,7 +145,7 @@ impl Hosts {
             let trial = trial.clone();
             move || {
                 hosts.install(shared, recorder, trial.disk.as_deref(), trial.boot);
-                run_as_host(|| link.run(&trial.incarnation))
+                run_as_host(|| link.run(&trial.incarnation, &*hosts))
             }
         };
 
@@ -218,7 +218,7 @@ impl Hosts {
     }
 }
 
-impl Machine for Hosts {
+impl Simulator for Hosts {
     /// Ignores the panics of the code's threads. The search reports them when it repeats the run.
     fn run(&self, run: &mut (dyn FnMut() + Send), on_death: &dyn Fn(Fatal)) {
         let shared = shared(self.seed);

@@ -44,7 +44,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
 
     let hosts = Arc::new(Hosts::new(options, link.options.seed));
     let fence = hosts.fence();
-    // The machine replaces a missing value by its own default.
+    // `run_on` replaces a missing value by its own default.
     let long_walk_steps = link.options.walk_steps;
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
@@ -66,7 +66,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         panic!("{name} is incomplete: {}", plain_lines(escape));
     }
     if let Verdict::Diverges(divergence) = &outcome.verdict
-        && let Some(text) = statics::explain(divergence.text().trim_start_matches("diverges: "))
+        && let Some(text) = statics::explain(&divergence.text_after_verdict())
     {
         panic!("{name} is incomplete: {text}");
     }
@@ -130,11 +130,11 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
 /// the time limit, and a larger one if it has left something out for lack of time.
 #[track_caller]
 fn run_without_faults(link: &mut Link) -> Outcome {
-    let (Some(_), Some(timeout)) = (link.options.sample, link.options.timeout) else { return test::run(link) };
+    let (Some(_), Some(timeout)) = (link.options.sample, link.options.timeout) else { return link.run_before_faults() };
     for shares in [10, 3] {
         link.options.timeout = Some(timeout / shares);
         let start = Instant::now();
-        let outcome = test::run(link);
+        let outcome = link.run_before_faults();
         let has_omission = match outcome.verdict {
             Verdict::Conforms => link.accepted().check(&outcome.gaps).is_err(),
             Verdict::Vacuous(_) => true,
@@ -145,7 +145,7 @@ fn run_without_faults(link: &mut Link) -> Outcome {
         }
     }
     link.options.timeout = Some(timeout);
-    test::run(link)
+    link.run_before_faults()
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]

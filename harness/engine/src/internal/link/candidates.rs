@@ -5,6 +5,7 @@
 
 use super::graph::{ActionId, Edge, EdgeId, Graph, RunGraph, StateId, Status};
 use super::record::{Cause, Manner, Move, MoveId, Record};
+use super::roles::Initiative;
 use super::roles::Role;
 use foldhash::fast::FixedState;
 use std::collections::HashSet;
@@ -175,7 +176,7 @@ impl Candidates {
             graph.expand(candidate.state);
             self.is_truncated |= has_internal_steps && !graph.is_inside(candidate.state);
             for edge in graph.edges_of(candidate.state) {
-                if graph.usage(edge.action).is_internal && self.seen.insert(edge.to) {
+                if graph.usage(edge.action).is_internal() && self.seen.insert(edge.to) {
                     self.all.push(candidate.then(graph, edge.action, Some(edge), Manner::Internal, record));
                 }
             }
@@ -221,7 +222,7 @@ fn offer<'a>(graph: &'a Graph, state: StateId, seen: &mut HashSet<StateId, Fixed
     let mut edges: Vec<_> = graph.edges_of(state).iter().collect();
     let mut next = 0;
     while let Some(edge) = edges.get(next) {
-        if graph.usage(edge.action).is_on_demand && edge.to != state && seen.insert(edge.to) {
+        if graph.usage(edge.action).initiative == Initiative::OnDemand && edge.to != state && seen.insert(edge.to) {
             // Nothing makes the code take a step only to refuse or ignore a request.
             edges.extend(graph.edges_of(edge.to).iter().filter(|edge| edge.status == Status::Enabled));
         }
@@ -253,7 +254,7 @@ fn is_same_call(graph: &Graph, request: ActionId, edge: &Edge) -> bool {
 
 /// Returns whether a request that is not enabled in a state may change nothing, since the code can take it by itself.
 fn may_be_done(graph: &Graph, request: ActionId, state: StateId) -> bool {
-    graph.usage(request).is_internal && graph.is_inside(state)
+    graph.usage(request).is_internal() && graph.is_inside(state)
 }
 
 /// Number of states that may explain a run. Internal steps can lead to infinitely many.

@@ -1,6 +1,6 @@
 //! The driver's treatment of panics, for tools that have no link.
 
-use super::inbox::{Inbox, Policy};
+use super::inbox::{Backtraces, Inbox, Policy, Process};
 use super::panics;
 use super::record::Fatal;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ impl Catcher {
     /// If the run panics, or catches a panic that is not accepted. The text has the message, and then its place in
     /// parentheses. In the second case, it begins with [`Self::CAUGHT`].
     pub fn run<T>(&self, report: Arc<dyn Fn(Fatal) + Send + Sync>, run: impl FnOnce() -> T) -> Result<T, String> {
-        let inbox = Inbox::new(&self.policy, false, Some(report));
+        let inbox = Inbox::new(&self.policy, Backtraces::Omitted, Process::Real(report));
         let result = panics::record(&inbox, run)?;
         inbox.first_unaccepted().map_or(Ok(result), |text| Err(format!("{}{text}", Self::CAUGHT)))
     }

@@ -5,12 +5,13 @@
 //! another child, which goes on from there.
 
 use super::conditions::SHORT_WAIT;
-use super::divergence::{Divergence, FLAKY};
+use super::context::Invariants;
+use super::divergence::Divergence;
 use super::graph::Graph;
+use super::job::{Job, Mode};
 use super::journal::FatalCall;
 use super::plan::Plan;
 use super::record::{Call, Fatal};
-use super::run::{Context, Job, Mode};
 use super::starts::Starts;
 use super::{Link, shrink, test};
 use crate::driver::Coverage;
@@ -106,11 +107,11 @@ fn explain(link: &Link, task: &Task) -> String {
     let FatalCall { initial, pace, ref script, ref origins, call, .. } = task.shortest;
     let mut graph = Graph::new(&link.model, &link.roles).unwrap_or_else(|error| panic!("{error}"));
     // The graph serves only for shortcuts, and each child computes it again.
-    graph.explore(link.graph_limit().min(MAX_TRANSITIONS), &link.max_memory(), &());
+    graph.explore(link.options.graph_limit().min(MAX_TRANSITIONS), &link.max_memory(), &());
     if graph.allows_tour() {
         graph.look_for_omitted_variables(graph.edges.iter().map(|edge| edge.id).collect(), usize::MAX);
     }
-    let context = Context::new(link, graph, false);
+    let context = link.context(graph, Invariants::InGeneratedRuns);
     let job = Job { initial, plan: Plan::of_script(script, origins), seed: 0, mode: Mode::Detailed, pace };
     let repeat = || shrink::run_alone(&context, job.clone(), link.options.step_timeout, &());
 
@@ -131,13 +132,13 @@ fn explain(link: &Link, task: &Task) -> String {
 
     let mut divergence = match task.phase {
         Phase::Shrink => shrink::explain(&context, record, &Starts::default(), &()),
-        Phase::Repeat | Phase::Describe => Divergence::new(&context, &record),
+        Phase::Repeat | Phase::Describe => Divergence::new(&context.graph, &context.code, &record),
     };
     if script.len() < task.found_steps {
         divergence.remarks.push(format!("The run was shrunk from {}.", plural(task.found_steps, "step", "steps")));
     }
     match task.phase {
-        Phase::Repeat => divergence.remarks.push(format!("{FLAKY}: these steps did not end a new process.")),
+        Phase::Repeat => divergence.note_flakiness("these steps did not end a new process."),
         Phase::Describe => divergence.remarks.push(shrink::CUT_SHORT.to_owned()),
         Phase::Shrink => {}
     }

@@ -2,7 +2,6 @@
 
 use super::filter::Filter;
 use super::inbox::Policy;
-use super::machine::Machine;
 use super::refusals::Refusals;
 use crate::driver::Result;
 use proofmark_check::{AnyAction, AnyState};
@@ -20,8 +19,6 @@ pub(crate) struct Code {
     pub(crate) runtime: Option<Arc<BlockOn>>,
     pub(crate) panics: Policy,
     pub(crate) refusals: Refusals,
-    /// `None` for the real machine.
-    pub(super) machine: Option<Arc<dyn Machine>>,
     pub(super) scheduling: Arc<Scheduling>,
 }
 
@@ -85,11 +82,6 @@ impl Code {
     /// Returns whether a run that is not hurried yields to a runtime between its steps.
     pub(super) fn yields(&self) -> bool {
         self.runtime.is_some() && !self.scheduling.is_by_test.load(Relaxed)
-    }
-
-    /// Returns whether the runs of the search may differ in their pace. A test of crash points varies that itself.
-    pub(super) fn can_hurry(&self) -> bool {
-        self.yields() && self.machine.is_none()
     }
 
     /// Returns whether a panic says that the code needs tokio, for which the driver has no runtime.

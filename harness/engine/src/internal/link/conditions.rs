@@ -20,11 +20,13 @@ pub(super) struct Conditions {
     pub(super) judged_strays: u64,
     pub(super) investigated: BTreeSet<String>,
     memory_limit: Option<MemoryLimit>,
+    /// The options of the model's check, which give that limit unless one is inherited.
+    options: Options,
 }
 
 impl Conditions {
-    pub(super) fn new() -> Self {
-        Self { judged_strays: thread_tags::stray_count(), ..Self::default() }
+    pub(super) fn new(options: Options) -> Self {
+        Self { judged_strays: thread_tags::stray_count(), options, ..Self::default() }
     }
 
     /// Gives the runs the limit that their test has had so far. A new default would claim most of the reserve that other
@@ -34,8 +36,8 @@ impl Conditions {
     }
 
     /// Returns the limit at which the runs must end.
-    pub(super) fn memory_limit(&mut self, options: &Options) -> MemoryLimit {
-        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(options)))
+    pub(super) fn memory_limit(&mut self) -> MemoryLimit {
+        *self.memory_limit.get_or_insert_with(|| pool::memory_limit(MemoryLimit::of(&self.options)))
     }
 }
 

@@ -1,9 +1,9 @@
 //! A failed run, as text and as a file.
 
-use super::Verdict;
+use super::code::Code;
 use super::generator::{self, Origin};
+use super::graph::Graph;
 use super::record::{Cause, Record};
-use super::run::Context;
 use super::transcript::{self, Failure, Rule, Transcript};
 use crate::internal::search::request;
 use crate::internal::steps::{self, plain, plain_lines};
@@ -18,7 +18,7 @@ use std::path::PathBuf;
 pub const KIND: &str = "driver";
 
 /// The start of a remark about a failure that does not always repeat. A saved explanation ends with that remark.
-pub(super) const FLAKY: &str = "The code is flaky";
+const FLAKY: &str = "The code is flaky";
 
 /// A failed run.
 #[derive(Clone, Debug)]
@@ -35,40 +35,45 @@ pub struct Divergence {
     pub pinned_in: Option<PathBuf>,
     /// The origin of each request, if they are generated.
     pub(super) origins: Vec<Origin>,
+    /// The remark that it does not always repeat, if there is one.
+    pub(super) flakiness: Option<String>,
 }
 
 impl Divergence {
     /// Describes a run that has a cause.
-    pub(super) fn new(context: &Context, record: &Record) -> Self {
+    pub(super) fn new(graph: &Graph, code: &Code, record: &Record) -> Self {
         let cause = record.cause.as_ref().expect("the run has not passed");
-        let (transcript, failure) = transcript::describe(context, record, cause);
+        let (transcript, failure) = transcript::describe(graph, code, record, cause);
         let mut remarks = Vec::new();
-        if failure.rule == Rule::Agreement && context.graph.omits_variables() && !context.link.roles.is_deterministic()
-        {
+        if failure.rule == Rule::Agreement && graph.omits_variables() && !graph.roles.is_deterministic() {
             remarks.push(OMITTED_VARIABLE.to_owned());
         }
-        remarks.extend(possible_cause_in_test(context, cause).map(str::to_owned));
+        remarks.extend(possible_cause_in_test(code, cause).map(str::to_owned));
         let origins = generator::origins(&record.requests);
-        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None, origins }
+        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None, origins, flakiness: None }
     }
 
-    pub(super) fn verdict(self) -> Verdict {
-        if self.failure.rule == Rule::Undecided {
-            let steps = self.steps();
-            return Verdict::Incomplete(format!("{}\nThe model's steps:\n{steps}", self.explanation()));
-        }
-        Verdict::Diverges(Box::new(self))
+    /// Adds the remark that the failure does not always repeat. `evidence` continues its sentence.
+    pub(super) fn note_flakiness(&mut self, evidence: &str) {
+        let remark = format!("{FLAKY}: {evidence}");
+        self.remarks.push(remark.clone());
+        self.flakiness = Some(remark);
     }
 
     /// Returns the headline of the failure, and then indented lines with its differences or its message. The user's
     /// text in it is not escaped.
     pub fn explanation(&self) -> String {
-        let Failure { headline, message, allowed, more_allowed, .. } = &self.failure;
+        self.failure.headline.clone() + &self.details()
+    }
+
+    /// Returns the lines that follow the headline, each after a line break.
+    pub(super) fn details(&self) -> String {
+        let Failure { message, allowed, more_allowed, .. } = &self.failure;
         let shown = |value: &Option<Value>| {
             value.as_ref().map_or_else(|| "absent".to_owned(), |value| abridge(&value.to_string(), MAX_CHARACTERS))
         };
 
-        let mut text = headline.clone();
+        let mut text = String::new();
         for line in message.iter().flat_map(|message| message.lines()) {
             let _ = write!(text, "\n  {}", abridge(line, MAX_CHARACTERS));
         }
@@ -98,11 +103,16 @@ impl Divergence {
 
     /// Returns the whole report, which follows the model's name. It is safe for a terminal.
     pub fn text(&self) -> String {
-        let mut text = match self.failure.rule {
+        let verdict = match self.failure.rule {
             Rule::Invariant => format!("violates `{}` (always): ", plain(&self.failure.evidence)),
             _ => "diverges: ".to_owned(),
         };
-        text += &plain_lines(&self.explanation());
+        verdict + &self.text_after_verdict()
+    }
+
+    /// Returns the report without its first words, such as `diverges: `.
+    pub fn text_after_verdict(&self) -> String {
+        let mut text = plain_lines(&self.explanation());
         text += "\nThe model's steps, up to the one that fails:\n";
         text += &self.steps();
         if let Some(backtrace) = &self.failure.backtrace {
@@ -115,7 +125,7 @@ impl Divergence {
     }
 
     /// Returns the model's steps, each with the first of its changes.
-    fn steps(&self) -> String {
+    pub(super) fn steps(&self) -> String {
         steps::abridged(&self.transcript.behaviour(), None, MAX_CHANGES)
     }
 
@@ -137,7 +147,7 @@ impl Divergence {
             identity += "generated";
             let _ = write!(explanation, "\n{}", generator::write_origins(&self.origins));
         }
-        for remark in self.remarks.iter().filter(|remark| remark.starts_with(FLAKY)) {
+        if let Some(remark) = &self.flakiness {
             identity += FLAKY;
             let _ = write!(explanation, "\n{remark}");
         }
@@ -150,15 +160,20 @@ impl Divergence {
     }
 }
 
+/// Returns whether a saved failure did not always repeat. The format has no field for that.
+pub(super) fn was_flaky(saved: &Saved) -> bool {
+    saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY))
+}
+
 /// Returns a remark about a failure that correct code can have too, because of the way in which it is tested.
-fn possible_cause_in_test(context: &Context, cause: &Cause) -> Option<&'static str> {
-    let has_runtime = context.link.code.runtime.is_some();
+fn possible_cause_in_test(code: &Code, cause: &Cause) -> Option<&'static str> {
+    let has_runtime = code.runtime.is_some();
     match cause {
         Cause::Differs(mismatch) => {
             let looks_equal = mismatch.candidates.iter().any(|(_, model)| model.as_ref() == Some(&mismatch.code));
             looks_equal.then_some(SAME_TEXT)
         }
-        Cause::Panic(text) if has_runtime && text.contains("from within a runtime") => Some(BLOCKING_CALL),
+        Cause::Panic(panic) if has_runtime && panic.text.contains("from within a runtime") => Some(BLOCKING_CALL),
         Cause::Error(text) if has_runtime && text.contains("Elapsed(") => Some(PAUSED_CLOCK),
         _ => None,
     }

@@ -5,11 +5,13 @@
 pub(super) mod scheduling;
 
 use super::conditions::{LONG_WAIT, SHORT_WAIT};
+use super::context::Context;
+use super::job::{Finished, Job};
 use super::map::Hop;
 use super::plan::Plan;
-use super::run::{Context, Finished, Job};
 use super::thread_tags::{self, Stray};
 use super::workers::{self, Control};
+use crate::internal::gaps::{Gap, HELD_BACK_TASKS, THREAD_LOCAL_STATE};
 use crate::internal::steps::plain;
 use std::sync::Arc;
 use std::thread;
@@ -23,12 +25,12 @@ pub(super) fn perform(
     recent: &mut Vec<Job>,
     control: &mut dyn FnMut(u64) -> Control,
 ) -> Vec<Finished> {
-    let threads = context.link.options.threads;
+    let threads = context.options.threads;
     let strays_before = context.conditions().judged_strays;
     let mut round = Round { context, jobs: jobs.into(), control };
     let mut runs = round.perform(Arc::clone(&round.jobs), threads);
-    // A simulated machine has a new thread for each run, and watches the code's threads itself.
-    if context.link.code.machine.is_some() {
+    // Such a machine has a new thread for each run, and watches the code's threads itself.
+    if context.machine.schedules_threads() {
         return runs;
     }
 
@@ -56,6 +58,21 @@ pub(super) fn perform(
     recent.extend(last_runs.iter().map(|run| without_map(&round.jobs[run.job], run)));
     recent.drain(..recent.len().saturating_sub(RECENT_JOBS));
     runs
+}
+
+/// Returns a gap for each rule that the search has relaxed after a failure, to see whether that was its only cause.
+pub(super) fn relaxed_rules(context: &Context) -> Vec<Gap> {
+    let code = &context.code;
+    let mut gaps = Vec::new();
+    if context.conditions().needs_new_threads {
+        let reason = "each run got a new thread, since the thread-local state of one run made the next one fail";
+        gaps.push(THREAD_LOCAL_STATE.gap(reason));
+    }
+    if code.runtime.is_some() && !code.yields() {
+        let reason = "background tasks ran only while an action waited, since the model allows their work only then";
+        gaps.push(HELD_BACK_TASKS.gap(reason));
+    }
+    gaps
 }
 
 /// Returns a job that repeats a run. The search would have to copy its map if the job referred to that.
@@ -88,9 +105,8 @@ impl Round<'_> {
     /// Returns a run that causes a stray panic, or else notes the panic if its thread is the code's own. The job
     /// `witness` was the first to end after a stray, so the search starts there.
     fn investigate(&mut self, stray: &Stray, witness: usize) -> Option<Finished> {
-        let link = &self.context.link;
-        if link.code.panics.accepts(&stray.text) || !self.context.conditions().investigated.insert(stray.place.clone())
-        {
+        let Context { code, label, .. } = &**self.context;
+        if code.panics.accepts(&stray.text) || !self.context.conditions().investigated.insert(stray.place.clone()) {
             return None;
         }
 
@@ -114,9 +130,9 @@ impl Round<'_> {
         self.context.conditions().wait_for_threads = Duration::ZERO;
         self.context.conditions().adopted = None;
 
-        if !stray.tag_if_ended().is_some_and(|tag| link.code.panics.adopt(tag, &stray.text)) {
+        if !stray.tag_if_ended().is_some_and(|tag| code.panics.adopt(tag, &stray.text)) {
             let text = plain(&stray.text);
-            eprintln!("note: no step of {} reproduces this panic, so it may be another test's: {text}", link.name);
+            eprintln!("note: no step of {} reproduces this panic, so it may be another test's: {text}", label.name);
         }
         None
     }
@@ -146,7 +162,7 @@ impl Round<'_> {
     }
 
     fn perform(&mut self, jobs: Arc<[Job]>, threads: usize) -> Vec<Finished> {
-        workers::perform(self.context, jobs, threads, self.context.link.options.step_timeout, self.control)
+        workers::perform(self.context, jobs, threads, self.context.options.step_timeout, self.control)
     }
 }
 

@@ -436,11 +436,11 @@ impl Graph {
         let usage = self.usage(action);
         for index in self.facts[action as usize].kinds() {
             let kind = &mut self.kinds[index];
-            kind.is_required |= usage.is_requested && !usage.is_internal;
+            kind.is_required |= usage.is_requested && !usage.is_internal();
             kind.is_enabled |= is_enabled;
             kind.has_excluded |= usage.is_excluded();
             kind.has_change |= is_change;
-            kind.has_internal_change |= is_change && usage.is_internal;
+            kind.has_internal_change |= is_change && usage.is_internal();
         }
     }
 

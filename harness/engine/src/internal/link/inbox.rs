@@ -2,7 +2,7 @@
 //!
 //! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel.
 
-use super::record::{Cause, Fatal};
+use super::record::{Cause, Fatal, Panicked};
 use crate::internal::steps::plain_lines;
 use proofmark_base::lock;
 use proofmark_base::panic_text::{message_of, place_of, text_of};
@@ -34,9 +34,8 @@ pub(crate) struct Policy {
 /// The panics of a run that have not been judged yet.
 pub(super) struct Inbox {
     policy: Policy,
-    wants_backtrace: bool,
-    /// Reports the run and ends the process; `None` on a simulated machine.
-    report: Option<Arc<Report>>,
+    backtraces: Backtraces,
+    process: Process,
     panics: Mutex<Vec<Panic>>,
     /// Whether any has arrived, which spares other runs the lock.
     is_used: AtomicBool,
@@ -44,6 +43,21 @@ pub(super) struct Inbox {
     is_closing: AtomicBool,
     /// Whether the code's tasks are running after the drop.
     is_winding_down: AtomicBool,
+}
+
+/// The treatment of backtraces. They are slow, so only the runs for a report have them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backtraces {
+    Reported,
+    Omitted,
+}
+
+/// The process in which the code of a run lives.
+pub(super) enum Process {
+    /// The test's own. If the code is about to end it, this function reports the run.
+    Real(Arc<Report>),
+    /// One whose end the test survives.
+    Simulated,
 }
 
 pub(super) type Report = dyn Fn(Fatal) + Send + Sync;
@@ -64,10 +78,21 @@ struct Panic {
     place: String,
     /// The message with its place.
     text: String,
-    /// Empty, or [`BACKTRACE`] and the frames.
-    backtrace: String,
+    /// The frames of the code, for the report.
+    backtrace: Option<String>,
     /// The frames of a panic within a call. A simulated machine has none, since it cannot read the program's symbols.
     frames: Option<Backtrace>,
+}
+
+impl Panic {
+    /// Returns the cause for a panic that has not unwound out of the user's closures.
+    fn cause(&self, lead: &str) -> Cause {
+        Cause::Panic(Panicked {
+            text: format!("{lead}: {}\n{ADVICE}", self.text),
+            backtrace: self.backtrace.clone(),
+            is_in_thread: self.origin == Origin::Thread,
+        })
+    }
 }
 
 impl Policy {
@@ -121,12 +146,12 @@ impl Policy {
 }
 
 impl Inbox {
-    pub(super) fn new(policy: &Policy, wants_backtrace: bool, report: Option<Arc<Report>>) -> Arc<Self> {
+    pub(super) fn new(policy: &Policy, backtraces: Backtraces, process: Process) -> Arc<Self> {
         let policy = policy.clone();
         Arc::new(Self {
             policy,
-            wants_backtrace,
-            report,
+            backtraces,
+            process,
             panics: Mutex::default(),
             is_used: AtomicBool::new(false),
             is_closing: AtomicBool::new(false),
@@ -152,8 +177,9 @@ impl Inbox {
         // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
         let mut panics = self.panics();
         self.is_used.store(true, Relaxed);
-        let backtrace = if self.wants_backtrace { backtrace_of_code() } else { String::new() };
-        let needs_frames = origin == Origin::Call && !self.is_simulated() && !self.policy.accepts(&text);
+        let backtrace = if self.backtraces == Backtraces::Reported { backtrace_of_code() } else { None };
+        let needs_frames =
+            origin == Origin::Call && matches!(self.process, Process::Real(_)) && !self.policy.accepts(&text);
         let frames = if needs_frames { Some(Backtrace::force_capture()) } else { None };
         panics.push(Panic { origin, message, place: place_of(panic), text: text.clone(), backtrace, frames });
         drop(panics);
@@ -187,36 +213,37 @@ impl Inbox {
         if !message.is_empty() {
             let _ = writeln!(io::stderr(), "the code under test {verb} after a panic: {}", plain_lines(&message));
         }
-        if let Some(report) = &self.report {
+        if let Process::Real(report) = &self.process {
             report(Fatal { verb: verb.to_owned(), message });
         }
     }
 
-    /// Removes the panic that has unwound with this payload, and returns its text.
-    pub(super) fn take_unwound(&self, payload: &(dyn Any + Send)) -> String {
+    /// Removes the panic that has unwound with this payload, and returns it.
+    pub(super) fn take_unwound(&self, payload: &(dyn Any + Send)) -> Panicked {
         let message = message_of(payload);
         let mut panics = self.panics();
         // `resume_unwind` does not call the hook.
-        let Some(index) = panics.iter().rposition(|panic| panic.message == message) else { return message.to_owned() };
-        let panic = panics.remove(index);
-        panic.text + &panic.backtrace
+        let Some(index) = panics.iter().rposition(|panic| panic.message == message) else {
+            return Panicked::from(message.to_owned());
+        };
+        let Panic { text, backtrace, .. } = panics.remove(index);
+        Panicked { backtrace, ..Panicked::from(text) }
     }
 
     /// Removes all panics, and returns the first that fails the run.
     pub(super) fn take_caught(&self) -> Option<Cause> {
-        if !self.is_used.load(Relaxed) {
+        if !self.is_used() {
             return None;
         }
         let panics = std::mem::take(&mut *self.panics());
-        if let Some(Panic { origin, text, backtrace, .. }) = panics.iter().find(|panic| self.policy.is_fatal(panic)) {
-            let prefix = if *origin == Origin::Thread { IN_THREAD } else { "in another task: " };
-            return Some(Cause::Panic(format!("{prefix}{text}\n{ADVICE}{backtrace}")));
+        if let Some(panic) = panics.iter().find(|panic| self.policy.is_fatal(panic)) {
+            let lead = if panic.origin == Origin::Thread { "in another thread" } else { "in another task" };
+            return Some(panic.cause(lead));
         }
 
         // A worker that the code has replaced may reach its closed channel at any time, also after the run.
         let is_caught = |panic: &&Panic| panic.origin == Origin::Call && !self.policy.accepts(&panic.text);
-        let Panic { text, backtrace, .. } = panics.iter().find(is_caught)?;
-        Some(Cause::Panic(format!("the code has caught this panic: {text}\n{ADVICE}{backtrace}")))
+        Some(panics.iter().find(is_caught)?.cause("the code has caught this panic"))
     }
 
     /// Returns the text of the first panic that is not accepted.
@@ -239,8 +266,9 @@ impl Inbox {
         self.policy.aborts
     }
 
-    fn is_simulated(&self) -> bool {
-        self.report.is_none()
+    /// Returns whether any panic has arrived. This takes no lock.
+    pub(super) fn is_used(&self) -> bool {
+        self.is_used.load(Relaxed)
     }
 
     fn is_first_at(&self, place: String) -> bool {
@@ -270,12 +298,12 @@ fn can_unwind(panic: &PanicHookInfo<'_>) -> bool {
     !format!("{panic:?}").contains("can_unwind: false")
 }
 
-fn backtrace_of_code() -> String {
+fn backtrace_of_code() -> Option<String> {
     let backtrace = Backtrace::capture();
     if backtrace.status() != BacktraceStatus::Captured {
-        return String::new();
+        return None;
     }
-    format!("{BACKTRACE}{}", frames_of_code(&backtrace.to_string()))
+    Some(frames_of_code(&backtrace.to_string()))
 }
 
 /// Returns the frames of a backtrace between the machinery of the panic and that of the run.
@@ -289,11 +317,6 @@ fn frames_of_code(backtrace: &str) -> String {
     let length = lines[first..].iter().take_while(|line| !line.contains("proofmark_engine::internal::")).count();
     lines[first..first + length].join("\n")
 }
-
-/// The text between the message of a panic and its backtrace.
-pub(super) const BACKTRACE: &str = "\nstack backtrace of the code:\n";
-/// The start of the cause for a panic on another thread.
-pub(super) const IN_THREAD: &str = "in another thread: ";
 
 /// Parts of the frames that poll a task of tokio, or of smol and async-std. They are called through a table, so they
 /// survive inlining. With `debug = "line-tables-only"`, only the files identify them.

@@ -4,19 +4,21 @@
 //! in that stage. Disks are left to the machine.
 
 use super::candidates::Candidates;
+use super::context::{Context, Invariants};
 use super::divergence::Divergence;
 use super::generator::{self, Generator, Wanted};
 use super::graph::{ActionId, Graph, Growth, RunGraph, StateId, Status};
-use super::inbox::Inbox;
+use super::inbox::{Backtraces, Inbox, Process};
+use super::job::Monitor;
 use super::kinds::kind_name;
-use super::machine::Path;
 use super::plan::is_same;
-use super::record::{Cause, Manner, Pace, Record};
+use super::record::{Call, Cause, Manner, Pace, Panicked, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
-use super::run::{Context, Mode, Monitor, Run};
+use super::simulator::{Simulator, Stage};
+use super::stepper::{Stepper, yield_to_tasks};
 use super::symptom::Symptom;
 use super::transcript::GENERATED_ADVICE;
-use super::{Link, Outcome, panics};
+use super::{Link, Outcome, Path, panics};
 use fastrand::Rng;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
@@ -25,6 +27,7 @@ use std::sync::Arc;
 
 /// A link whose code can recover from a crash.
 pub struct RecoveringLink {
+    link: Link,
     context: Arc<Context>,
     recovery: Recovery,
 }
@@ -43,14 +46,14 @@ pub struct Incarnation {
     pub random_steps: usize,
     /// Whether those are generated, and not listed by the model.
     pub generates: bool,
-    /// Whether a [pause](super::Stage::Pause) follows the requests.
+    /// Whether a [pause](Stage::Pause) follows the requests.
     pub pauses: bool,
     /// Whether a few further requests follow, which change what a crash must keep.
     pub keeps_working: bool,
     /// The seed of those.
     pub seed: u64,
-    /// Whether the code's tasks run only while a call waits, and so fall behind.
-    pub is_hurried: bool,
+    /// The time that the code's tasks get.
+    pub pace: Pace,
 }
 
 /// The start of an incarnation.
@@ -89,13 +92,13 @@ impl Incarnation {
             pauses: false,
             keeps_working: false,
             seed,
-            is_hurried,
+            pace: if is_hurried { Pace::Hurried } else { Pace::Yielding },
         }
     }
 }
 
 impl RecoveringLink {
-    /// Joins a link that [runs on a machine](Link::run_on) and its recovery.
+    /// Joins a link that [runs on a simulator](Link::run_on) and its recovery.
     ///
     /// # Errors
     /// If the driver lacks a closure, or the model is random or cannot list its restarts.
@@ -107,17 +110,18 @@ impl RecoveringLink {
         if link.code.agree.is_empty() {
             return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
         }
-        Ok(Self { context: Context::new(link, Graph::new(&link.model, &link.roles)?, false), recovery })
+        let context = link.context(Graph::new(&link.model, &link.roles)?, Invariants::InGeneratedRuns);
+        Ok(Self { link: link.clone(), context, recovery })
     }
 
     /// Returns the link.
     pub fn link(&self) -> &Link {
-        &self.context.link
+        &self.link
     }
 
     /// Returns whether the driver generates actions.
     pub fn has_generator(&self) -> bool {
-        self.link().roles.generator.is_some()
+        self.link.roles.generator.is_some()
     }
 
     /// Returns the statements about the recovery.
@@ -137,23 +141,22 @@ impl RecoveringLink {
     ///
     /// # Errors
     /// If anything but the code panics, or the runtime does not finish the run.
-    pub fn run(&self, incarnation: &Incarnation) -> Result<Ended, String> {
-        let link = self.link();
+    pub fn run(&self, incarnation: &Incarnation, simulator: &dyn Simulator) -> Result<Ended, String> {
+        let link = &self.link;
         let states = match &incarnation.start {
             Start::Create(initial) => vec![initial.clone()],
             Start::Reopen(states) => states.to_vec(),
         };
-        let inbox = Inbox::new(&link.code.panics, false, None);
+        let inbox = Inbox::new(&link.code.panics, Backtraces::Omitted, Process::Simulated);
         panics::record(&inbox, || {
             let growth = Growth { is_lazy: false, is_unbounded: link.roles.generator.is_some() };
             let graph = RunGraph::Own(Box::new(self.context.graph.starting_at(states, growth)));
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
-            if incarnation.is_hurried {
-                monitor.record().pace = Pace::Hurried;
-            }
+            monitor.record().pace = incarnation.pace;
             let mut runner = Runner {
-                run: Run::new(&self.context, &monitor, &inbox, graph, candidates, Mode::Search, incarnation.seed),
+                run: Stepper::new(&self.context, &monitor, &inbox, graph, candidates),
+                simulator,
                 recovery: &self.recovery,
                 incarnation,
                 window: Window(None),
@@ -178,7 +181,7 @@ impl RecoveringLink {
         let cause = Some(Cause::Error(symptom.details.join("\n")));
         let record = Record { initial: initial as StateId, cause, ..ended.record.clone() };
 
-        let mut divergence = Divergence::new(&self.context, &record);
+        let mut divergence = Divergence::new(&self.context.graph, &self.context.code, &record);
         divergence.failure.rule = symptom.rule;
         divergence.failure.headline = headline;
         divergence
@@ -186,7 +189,8 @@ impl RecoveringLink {
 }
 
 struct Runner<'a> {
-    run: Run<'a>,
+    run: Stepper<'a>,
+    simulator: &'a dyn Simulator,
     recovery: &'a Recovery,
     incarnation: &'a Incarnation,
     /// The states that a crash may lead to between two actions.
@@ -208,7 +212,7 @@ impl Runner<'_> {
         self.add_stage();
 
         let opening = match &self.incarnation.start {
-            Start::Create(initial) => self.run.context.link.code.create(initial),
+            Start::Create(initial) => self.run.context.code.create(initial),
             Start::Reopen(_) => (self.recovery.reopen)(),
         };
         let mut code = match self.run.open(opening).await {
@@ -262,12 +266,22 @@ impl Runner<'_> {
 
         if self.incarnation.pauses {
             self.add_stage();
-            self.run.pause().await?;
+            self.pause().await?;
         }
         if self.incarnation.keeps_working {
             self.keep_working(code).await?;
         }
         Ok(())
+    }
+
+    /// Lets time pass, so that the code's timers fire.
+    async fn pause(&self) -> Result<(), Cause> {
+        self.run.begin(Call::Background)?;
+        self.simulator.begin(Stage::Pause);
+        while self.simulator.sleep(self.run.context.code.runtime.is_some()) {
+            yield_to_tasks().await;
+        }
+        self.run.judge_panics()
     }
 
     /// Returns a random request. It draws the kind first, so a kind with many arguments is not favoured.
@@ -347,7 +361,7 @@ impl Runner<'_> {
         &mut self,
         generate: impl FnOnce(&dyn Generator, &AnyState) -> Option<AnyAction>,
     ) -> Option<ActionId> {
-        let Run { graph, candidates, .. } = &mut self.run;
+        let Stepper { graph, candidates, .. } = &mut self.run;
         let generator = graph.roles.generator.as_ref()?;
         let action = generate(&**generator, graph.state(candidates.all[0].state))?;
         let kind = kind_name(&graph.model, &action);
@@ -356,7 +370,7 @@ impl Runner<'_> {
 
     fn requests(&mut self) -> Vec<ActionId> {
         let mut requests = Vec::new();
-        let Run { graph, candidates, findings, .. } = &mut self.run;
+        let Stepper { graph, candidates, findings, .. } = &mut self.run;
         if self.is_stopped {
             return requests;
         }
@@ -398,7 +412,7 @@ impl Runner<'_> {
         let is_refused = self.run.candidates.all[0].manner == Manner::Refused;
         match result {
             Err(cause) if !self.is_excused_error(&cause) => return Err(cause),
-            Ok(()) if !(is_refused && self.has_disk_failed()) => {}
+            Ok(()) if !(is_refused && self.simulator.has_failed()) => {}
             // The action may or may not have taken effect.
             _ => {
                 self.note_error();
@@ -461,9 +475,7 @@ impl Runner<'_> {
     }
 
     fn announce_stage(&self, allowed: Option<Arc<[AnyState]>>) {
-        if let Some(machine) = &self.run.context.link.code.machine {
-            machine.allow(self.ended.allowed.len(), allowed);
-        }
+        self.simulator.allow(self.ended.allowed.len(), allowed);
     }
 
     fn allowed(&self) -> Option<Arc<[AnyState]>> {
@@ -471,12 +483,8 @@ impl Runner<'_> {
         self.window.0.as_ref().map(|states| states.iter().map(state).collect())
     }
 
-    fn has_disk_failed(&self) -> bool {
-        self.run.context.link.code.machine.as_ref().is_some_and(|machine| machine.has_failed())
-    }
-
     fn is_excused_error(&self, cause: &Cause) -> bool {
-        matches!(cause, Cause::Error(_)) && self.has_disk_failed()
+        matches!(cause, Cause::Error(_)) && self.simulator.has_failed()
     }
 
     /// Notes that the code has passed an injected error on.
@@ -489,12 +497,12 @@ impl Runner<'_> {
     /// Notes why the incarnation ends early. After an injected error, the code may stop in any way.
     fn end_with(&mut self, cause: &Cause) {
         match cause {
-            Cause::Error(_) | Cause::Panic(_) if self.has_disk_failed() => {
+            Cause::Error(_) | Cause::Panic(_) if self.simulator.has_failed() => {
                 self.ended.has_panicked |= matches!(cause, Cause::Panic(_));
                 self.note_error();
             }
             _ if self.ended.symptom.is_some() => {}
-            Cause::Panic(text) if self.run.context.link.code.lacks_runtime(text) => {
+            Cause::Panic(Panicked { text, .. }) if self.run.context.code.lacks_runtime(text) => {
                 self.ended.symptom = Some((self.ended.allowed.len() - 1, Symptom::missing_runtime(text)));
             }
             _ => {

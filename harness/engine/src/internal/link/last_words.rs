@@ -1,9 +1,10 @@
 //! Reports a run whose code is about to end the process.
 
+use super::context::{Context, Label};
 use super::divergence::Divergence;
+use super::job::Monitor;
 use super::journal::Entry;
 use super::record::{Cause, Fatal, Record};
-use super::run::{Context, Monitor};
 use super::test;
 use crate::internal::repeat;
 use std::io::{self, Write as _};
@@ -17,7 +18,7 @@ pub(super) fn report(context: &Context, monitor: &Monitor, fatal: Fatal) {
     // Other runs that fail in the same way wait here for the end.
     static FIRST: Mutex<()> = Mutex::new(());
 
-    if let Some(journal) = context.journal() {
+    if let Some(journal) = context.journal {
         return Entry::Fatal(fatal).add_to(journal);
     }
     let _first = FIRST.lock();
@@ -26,13 +27,13 @@ pub(super) fn report(context: &Context, monitor: &Monitor, fatal: Fatal) {
         if !record.ends_search() {
             record.cause = Some(Cause::Fatal(fatal));
         }
-        let mut divergence = Divergence::new(context, &record);
+        let mut divergence = Divergence::new(&context.graph, &context.code, &record);
         divergence.remarks.push(remark);
 
         // libtest would lose the text of `eprintln!`.
-        let name = &context.link.name;
-        repeat::report_for(context.link.test.clone());
-        let _ = writeln!(io::stderr(), "\n{name} {}driven in: {}", divergence.text(), context.link.place);
+        let Label { name, place, test: test_name } = &context.label;
+        repeat::report_for(test_name.clone());
+        let _ = writeln!(io::stderr(), "\n{name} {}driven in: {place}", divergence.text());
         let _ = writeln!(io::stderr(), "{}", test::save(name, &divergence));
     }
     process::abort();

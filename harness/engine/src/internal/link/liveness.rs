@@ -3,7 +3,6 @@
 //! Each internal step is optional, so code that takes none agrees with the model in every run.
 
 use super::graph::{ActionId, Edge, Graph, StateId};
-use super::run::Context;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Formula, StatePredicate};
 use std::cell::LazyCell;
@@ -17,16 +16,16 @@ pub(super) struct Need {
 
 /// Returns the properties that need one of the `is_unseen` actions. `is_taken` selects the edges of the runs.
 pub(super) fn unmet_needs(
-    context: &Context,
+    graph: &Graph,
+    expected_failures: &[String],
     is_taken: &dyn Fn(&Edge) -> bool,
     is_unseen: &dyn Fn(ActionId) -> bool,
 ) -> Vec<Need> {
-    let graph = &context.graph;
     if !graph.action_ids().any(is_unseen) {
         return Vec::new();
     }
     let incoming = LazyCell::new(|| incoming(graph, is_taken));
-    let needs = goals(context, is_taken).filter_map(|Goal { property, is_met, pending }| {
+    let needs = goals(graph, expected_failures, is_taken).filter_map(|Goal { property, is_met, pending }| {
         let needed = needed_actions(&incoming, is_met, is_unseen);
         let action = pending.into_iter().find_map(|state| needed[state as usize])?;
         Some(Need { property, action })
@@ -35,11 +34,14 @@ pub(super) fn unmet_needs(
 }
 
 /// Returns the properties whose goals no run has reached, although they need no excluded action.
-pub(super) fn missed_goals(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> Vec<&'static str> {
-    let graph = &context.graph;
+pub(super) fn missed_goals(
+    graph: &Graph,
+    expected_failures: &[String],
+    is_taken: &dyn Fn(&Edge) -> bool,
+) -> Vec<&'static str> {
     let is_usable = |edge: &Edge| !graph.usage(edge.action).is_excluded();
     let mut missed = Vec::new();
-    for Goal { property, is_met, pending } in goals(context, is_taken) {
+    for Goal { property, is_met, pending } in goals(graph, expected_failures, is_taken) {
         let has_goal = |states: &[StateId]| states.iter().any(|&state| is_met[state as usize]);
         if !has_goal(&pending) && has_goal(&reach(graph, pending, &is_usable)) {
             missed.push(property);
@@ -57,15 +59,14 @@ struct Goal {
     pending: Vec<StateId>,
 }
 
-fn goals(context: &Context, is_taken: &dyn Fn(&Edge) -> bool) -> impl Iterator<Item = Goal> {
-    let graph = &context.graph;
+fn goals(graph: &Graph, expected_failures: &[String], is_taken: &dyn Fn(&Edge) -> bool) -> impl Iterator<Item = Goal> {
     let visited = move || reach(graph, (0..graph.initial).collect(), is_taken);
     let holds = move |predicate: &StatePredicate<AnyModel>, state| {
         graph.is_inside(state) && predicate(&graph.model, graph.state(state))
     };
 
     graph.model.claims().into_iter().filter_map(move |claim| {
-        if context.link.config.expected_failures.iter().any(|name| name == claim.name) {
+        if expected_failures.iter().any(|name| name == claim.name) {
             return None;
         }
         let (starts, goal) = match &claim.formula {

@@ -1,86 +1,91 @@
-//! The simulated machine on which the code runs in a test of crash points.
+//! The machine on which the code runs, and the real one.
+//!
+//! A run treats all machines alike. The other one is the simulated machine of a test of crash points.
 
-use super::Link;
-use super::record::Fatal;
-use crate::internal::gaps::Accepted;
-use proofmark_check::{AnyAction, AnyState};
-use std::sync::Arc;
+use super::conditions::{Conditions, LONG_WAIT, SHORT_WAIT};
+use super::inbox::{Inbox, Process, Report};
+use super::job::{Job, Mode, Monitor};
+use super::plan::Plan;
+use super::record::{Call, Fatal};
+use super::thread_tags::Claim;
+use crate::internal::isolation::Journal;
+use proofmark_base::lock;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-/// A source of simulated machines. Each method but the first concerns the machine of the calling thread.
-pub trait Machine: Send + Sync {
-    /// Performs a run of the tour on a new machine. If the code ends its process, this calls `on_death` and never
-    /// returns.
+/// The surroundings of a link's runs. The methods that a run calls concern the run of the calling thread.
+pub(super) trait Machine: Send + Sync {
+    /// Performs a run. If the code ends a process that is not the test's, this calls `on_death` and never returns.
     fn run(&self, run: &mut (dyn FnMut() + Send), on_death: &dyn Fn(Fatal));
 
-    /// Notes the states that a crash may lead to in the current or the next stage, in case that it never ends.
-    fn allow(&self, stage: usize, states: Option<Arc<[AnyState]>>);
+    /// Returns the process of a run. `last_words` reports the run if its code is about to end the test.
+    fn process(&self, last_words: Arc<Report>) -> Process;
 
-    /// Notes that a stage of the run begins.
-    fn begin(&self, stage: Stage);
+    /// Returns the journal of the child process in which the code runs, if there is one.
+    fn journal(&self) -> Option<&'static Journal>;
 
-    /// Notes whether only the code's own tasks run, at the start of [`Stage::Agree`].
+    /// Returns whether the machine gives each run a new thread, and decides when the code's own threads run.
+    fn schedules_threads(&self) -> bool;
+
+    /// Starts to watch the code's threads, so that their panics reach the inbox of a run.
+    fn watch_threads(&self, job: &Job, inbox: &Arc<Inbox>, conditions: &Mutex<Conditions>) -> ThreadWatch;
+
+    /// Notes that a stage of a run begins with this call. The monitor's record is not locked, and has the request.
+    fn begin(&self, call: Call, monitor: &Monitor);
+
+    /// Notes whether only the code's own tasks run.
     fn set_background(&self, is_in_background: bool);
-
-    /// Sleeps for the next part of [`Stage::Pause`]. Returns false if that is over. Tasks run only between two calls.
-    fn sleep(&self, has_tasks: bool) -> bool;
 
     /// Returns whether the code has got an injected error.
     fn has_failed(&self) -> bool;
 }
 
-/// A part of a run.
-#[derive(Clone, PartialEq)]
-pub enum Stage {
-    /// `create` or `reopen`.
-    Open,
-    /// An action.
-    Perform(AnyAction),
-    /// The time after one of these has returned, in which the code is compared with the model.
-    Agree,
-    /// A long time without a request, in which the code's timers fire.
-    Pause,
-    /// The drop of the code.
-    Drop,
+/// The watch of a run over the code's threads. The default watches none.
+#[derive(Default)]
+pub(super) struct ThreadWatch {
+    /// The claim to their panics. It ends after the drop of the code, before that of the runtime.
+    pub(super) claim: Option<Claim>,
+    /// The time that they get to panic, both before and after the drop of the code.
+    pub(super) wait: Duration,
 }
 
-/// The requests of a run that has passed.
-#[derive(Clone, Debug)]
-pub struct Path {
-    /// The initial state.
-    pub initial: AnyState,
-    /// The actions.
-    pub actions: Vec<AnyAction>,
-    /// Whether it is one of the driver's pins.
-    pub is_pinned: bool,
+/// The test's own process, which has no faults.
+pub(super) struct Real;
+
+impl Machine for Real {
+    fn run(&self, run: &mut (dyn FnMut() + Send), _: &dyn Fn(Fatal)) {
+        run();
+    }
+
+    fn process(&self, last_words: Arc<Report>) -> Process {
+        Process::Real(last_words)
+    }
+
+    fn journal(&self) -> Option<&'static Journal> {
+        Journal::get()
+    }
+
+    fn schedules_threads(&self) -> bool {
+        false
+    }
+
+    fn watch_threads(&self, job: &Job, inbox: &Arc<Inbox>, conditions: &Mutex<Conditions>) -> ThreadWatch {
+        let conditions = lock(conditions);
+        let wait = match job.plan {
+            // A saved failure may be that of a thread.
+            Plan::Script(_) | Plan::Regenerate(_) => SHORT_WAIT,
+            // This repetition decides whether a thread's panic is called flaky.
+            _ if job.mode == Mode::Detailed && !conditions.wait_for_threads.is_zero() => LONG_WAIT,
+            _ => conditions.wait_for_threads,
+        };
+        ThreadWatch { claim: Some(Claim::new(inbox, conditions.adopted.clone())), wait }
+    }
+
+    fn begin(&self, _: Call, _: &Monitor) {}
+
+    fn set_background(&self, _: bool) {}
+
+    fn has_failed(&self) -> bool {
+        false
+    }
 }
-
-impl Link {
-    /// Lets all runs take place on simulated machines, and keeps their paths in the outcome.
-    ///
-    /// The runs become short and the walks few, since each step will be repeated for hundreds of crashes.
-    pub fn run_on(&mut self, machine: Arc<dyn Machine>) {
-        self.code.machine = Some(machine);
-        self.options.tour_slack = TOUR_SLACK;
-        let kinds_of_walk = if self.roles.generator.is_some() { 2 } else { 1 };
-        self.options.walk_steps.get_or_insert(kinds_of_walk * WALK_STEPS);
-    }
-
-    /// Returns whether the code's tasks run between the steps, unless an incarnation is hurried.
-    pub fn yields(&self) -> bool {
-        self.code.yields()
-    }
-
-    /// Returns whether a thread of the code may end with a panic that has this text.
-    pub fn accepts_panic(&self, text: &str) -> bool {
-        self.code.panics.accepts(text)
-    }
-
-    /// Returns the gaps that the test accepts. On a machine, [`run`](Self::run) leaves their judgement to the caller.
-    pub fn accepted(&self) -> &Accepted {
-        &self.config.accepted
-    }
-}
-
-const TOUR_SLACK: usize = 12;
-/// Two walks of each kind, of 16 and 32 steps.
-const WALK_STEPS: u64 = 48;

@@ -30,7 +30,7 @@ impl Moves {
                 Manner::Requested | Manner::Chosen | Manner::Internal => {
                     moves.taken += 1;
                     moves.changes += u64::from(edge.is_change());
-                    moves.internal += u64::from(graph.usage(edge.action).is_internal);
+                    moves.internal += u64::from(graph.usage(edge.action).is_internal());
                 }
             }
         }

@@ -23,7 +23,7 @@ impl Divergence {
             sections.extend(self.mark_differences(&mut last.compared));
         }
         if allowed.len() + more_allowed > 1 {
-            let text = self.explanation().split_once('\n').map_or_default(|(_, rest)| rest.to_owned());
+            let text = self.details().trim_start_matches('\n').to_owned();
             sections.push(Section { title: "The states that the model allows".to_owned(), text });
         }
         if let Some(text) = backtrace {

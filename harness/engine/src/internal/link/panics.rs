@@ -2,7 +2,7 @@
 
 use super::code::Pending;
 use super::inbox::{Inbox, Origin};
-use super::record::Cause;
+use super::record::{Cause, Panicked};
 use super::thread_tags;
 use proofmark_base::panic_hook::{Hook, Recorder, catch_with};
 use std::cell::{Cell, RefCell};
@@ -20,7 +20,10 @@ pub(super) fn record<T>(inbox: &Arc<Inbox>, run: impl FnOnce() -> T) -> Result<T
     RUN.with_borrow_mut(|current| current.0 = Some(Arc::clone(inbox)));
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     RUN.with_borrow_mut(|current| current.0 = None);
-    result.map_err(|payload| inbox.take_unwound(&*payload))
+    result.map_err(|payload| match inbox.take_unwound(&*payload) {
+        Panicked { text, backtrace: Some(frames), .. } => format!("{text}\nstack backtrace of the code:\n{frames}"),
+        Panicked { text, .. } => text,
+    })
 }
 
 /// Awaits one of the user's closures. A panic ends here, so the code is not dropped while the thread unwinds, where a

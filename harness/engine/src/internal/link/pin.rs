@@ -1,15 +1,17 @@
 //! Repeats a saved failure.
 
-use super::divergence::{Divergence, FLAKY, KIND};
+use super::Link;
+use super::context::{Context, Invariants};
+use super::divergence::{self, Divergence, KIND};
+use super::experiments::scheduling;
 use super::generator::{self, Origin, Wanted};
 use super::graph::{Graph, Growth};
-use super::machine;
+use super::job::{Job, Mode};
+use super::outcome::{self, Verdict};
 use super::plan::Plan;
-use super::record::Record;
-use super::run::{Context, Mode};
-use super::shrink::run_at_each_pace;
+use super::record::{Pace, Record};
+use super::shrink::run_alone;
 use super::transcript::{Rule, Transcript};
-use super::{Link, Verdict};
 use crate::internal::gaps::{Gap, partial_pin};
 use crate::internal::store::read_pin;
 use proofmark_check::counterexample_file::{SCHEMA, Saved};
@@ -18,6 +20,7 @@ use proofmark_check::{AnyAction, Watch, state_text};
 use proofmark_vocabulary::{Describe, Model};
 use std::collections::HashMap;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The result of repeating a saved failure.
 #[derive(Clone, Debug)]
@@ -31,7 +34,7 @@ pub enum Replay {
         /// A clause about the step that the model now disables, if there is one.
         disabled: Option<String>,
         /// The requests.
-        path: machine::Path,
+        path: outcome::Path,
     },
     /// A step fails, not necessarily as it did before. With [`Rule::Undecided`], it cannot be judged.
     Fails(Box<Divergence>),
@@ -46,7 +49,7 @@ pub enum Replay {
 pub(super) fn judge(
     link: &Link,
     file: &Path,
-    paths: &mut Vec<machine::Path>,
+    paths: &mut Vec<outcome::Path>,
     gaps: &mut Vec<Gap>,
     watch: &dyn Watch,
 ) -> Result<Option<Verdict>, String> {
@@ -59,7 +62,7 @@ pub(super) fn judge(
             paths.push(path);
             None
         }
-        Replay::Fails(divergence) => Some(Divergence { pinned_in: Some(file.to_owned()), ..*divergence }.verdict()),
+        Replay::Fails(divergence) => Some(Verdict::of(Divergence { pinned_in: Some(file.to_owned()), ..*divergence })),
         Replay::Stale(reason) => Some(Verdict::Vacuous(format!(
             "the pin {} tests nothing: {reason}\nRemove it, or pin a new failure.",
             file.display()
@@ -90,17 +93,17 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
         return Ok(Replay::Stale("the model no longer has its initial state".to_owned()));
     };
 
-    let context = Context::new(link, graph, true);
+    let context = link.context(graph, Invariants::InAllRuns);
     let job = context.job(initial, Plan::of_script(&script, &origins), 0, Mode::Detailed);
     let mut farthest = Record::default();
-    let was_flaky = saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY));
+    let was_flaky = divergence::was_flaky(saved);
     let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
     for _ in 0..tries {
-        let Some(record) = run_at_each_pace(&context, &job, watch) else {
+        let Some(record) = run_at_each_pace(link, &context, &job, watch) else {
             return Ok(Replay::Interrupted);
         };
         if record.cause.is_some() {
-            return Ok(Replay::Fails(Box::new(Divergence::new(&context, &record))));
+            return Ok(Replay::Fails(Box::new(Divergence::new(&context.graph, &context.code, &record))));
         }
         if record.requests.len() >= farthest.requests.len() {
             farthest = record;
@@ -114,8 +117,8 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let mut disabled = None;
     if done < script.len() {
         let reason = match origins.get(done) {
-            Some(origin) => staleness_of_generated(&context, saved, &script, origin, &farthest),
-            None => staleness(&context, saved, &script, &farthest, watch),
+            Some(origin) => staleness_of_generated(&context.graph, saved, &script, origin, &farthest),
+            None => staleness(link, &context.graph, saved, &script, &farthest, watch),
         };
         if watch.interrupted() {
             return Ok(Replay::Interrupted);
@@ -126,27 +129,41 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
         disabled = Some(format!("the model now disables step {}, {}", done + 1, script[done]));
     }
 
-    let transcript = Transcript::new(&context, &farthest, farthest.tip);
+    let transcript = Transcript::new(&context.graph, &farthest, farthest.tip);
     let initial = context.graph.state(initial).clone();
-    let path = machine::Path { initial, actions: farthest.requests, is_pinned: true };
+    let path = outcome::Path { initial, actions: farthest.requests, is_pinned: true };
     Ok(Replay::Passes { transcript, was_flaky, disabled, path })
+}
+
+/// Performs a run at each pace, since a file has none. Returns the one that fails, or else the longer one.
+fn run_at_each_pace(link: &Link, context: &Arc<Context>, job: &Job, watch: &dyn Watch) -> Option<Record> {
+    let run = |pace| run_alone(context, Job { pace, ..job.clone() }, context.options.step_timeout, watch);
+    let yielding = run(Pace::Yielding)?;
+    if scheduling::adapt_to(link, context, &yielding, watch) {
+        return run(Pace::Hurried);
+    }
+    if yielding.cause.is_some() || !context.can_hurry() {
+        return Some(yielding);
+    }
+    let hurried = run(Pace::Hurried)?;
+    Some(if hurried.cause.is_some() || hurried.requests.len() > yielding.requests.len() { hurried } else { yielding })
 }
 
 /// Returns why a partly replayed pin is stale, or `None` if a guard of the model now rules its failure out.
 fn staleness(
-    context: &Context,
+    link: &Link,
+    start: &Graph,
     saved: &Saved,
     script: &[String],
     record: &Record,
     watch: &dyn Watch,
 ) -> Option<String> {
-    let link = &context.link;
     let done = record.requests.len();
     let reason = |index: usize, clause| format!("its step {}, {}, {clause}", index + 1, script[index]);
 
     // Many models list only the enabled actions, so other states must show whether an action still exists.
-    let mut graph = context.graph.starting_at(context.graph.states().to_vec(), Growth::WHOLE);
-    graph.explore(link.graph_limit(), &link.max_memory(), watch);
+    let mut graph = start.starting_at(start.states().to_vec(), Growth::WHOLE);
+    graph.explore(link.options.graph_limit(), &link.max_memory(), watch);
     let actions: HashMap<_, _> = graph.action_ids().map(|id| (debug_line(graph.action(id)), id)).collect();
     if let Some(index) = (done..script.len()).find(|&index| !actions.contains_key(&script[index])) {
         let clause = if graph.is_whole() {
@@ -160,7 +177,7 @@ fn staleness(
     let action = actions[&script[done]];
     // A forbidden action was disabled all along, and is only no longer tried.
     let was_forbidden = done + 1 == script.len() && saved.property == Rule::Refusal.name();
-    if was_forbidden || !graph.usage(action).is_requested || !is_disabled_after(context, record, graph.action(action)) {
+    if was_forbidden || !graph.usage(action).is_requested || !is_disabled_after(start, record, graph.action(action)) {
         return Some(reason(done, "can no longer be requested"));
     }
     None
@@ -168,17 +185,17 @@ fn staleness(
 
 /// Like [`staleness`], for generated actions. The origin is that of the first step that the run has not taken.
 fn staleness_of_generated(
-    context: &Context,
+    graph: &Graph,
     saved: &Saved,
     script: &[String],
     origin: &Origin,
     record: &Record,
 ) -> Option<String> {
-    let Link { model, roles, .. } = &context.link;
+    let Graph { model, roles, .. } = graph;
     let done = record.requests.len();
     let reason = |clause| Some(format!("its step {}, {}, {clause}", done + 1, script[done]));
 
-    let state = record.state_after(model, context.graph.state(record.initial), done);
+    let state = record.state_after(model, graph.state(record.initial), done);
     let Some(action) = generator::find(roles.generator.as_deref()?, &state, Wanted::Text(&script[done]), origin) else {
         return reason("is no longer among the actions that the strategy generates there");
     };
@@ -190,9 +207,9 @@ fn staleness_of_generated(
 }
 
 /// Returns whether a run ends within the boundary, in a state that does not enable an action.
-fn is_disabled_after(context: &Context, record: &Record, action: &AnyAction) -> bool {
-    let model = &context.link.model;
-    let state = record.state_after(model, context.graph.state(record.initial), record.requests.len());
+fn is_disabled_after(graph: &Graph, record: &Record, action: &AnyAction) -> bool {
+    let model = &graph.model;
+    let state = record.state_after(model, graph.state(record.initial), record.requests.len());
     if !model.within_boundary(&state) {
         return false;
     }

@@ -34,7 +34,7 @@ pub(super) struct Record {
 
 /// The time that the other tasks of a run's runtime get. Each pace hides bugs that the other shows.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Pace {
+pub enum Pace {
     /// They also run after `create` and after each action.
     #[default]
     Yielding,
@@ -108,7 +108,7 @@ pub(super) enum Call {
 pub(super) enum Cause {
     Differs(Mismatch),
     Error(String),
-    Panic(String),
+    Panic(Panicked),
     Hang(Duration),
     Fatal(Fatal),
     /// The code has not refused a forbidden action.
@@ -119,6 +119,23 @@ pub(super) enum Cause {
     BeyondBoundary(Box<Cause>),
     /// Internal steps lead to more states than a run can follow.
     TooManyStates,
+}
+
+/// A panic that has failed a run.
+#[derive(Clone)]
+pub(super) struct Panicked {
+    /// The message with its place, and any advice.
+    pub(super) text: String,
+    /// The frames of the code, if the run is detailed and `RUST_BACKTRACE` asks for them.
+    pub(super) backtrace: Option<String>,
+    /// Whether another thread has panicked. That may come some steps after its cause.
+    pub(super) is_in_thread: bool,
+}
+
+impl From<String> for Panicked {
+    fn from(text: String) -> Self {
+        Self { text, backtrace: None, is_in_thread: false }
+    }
 }
 
 /// A failure that the process cannot survive.

@@ -137,7 +137,7 @@ pub(super) fn after_internal_steps(
         }
         graph.expand(state);
         for edge in graph.edges_of(state) {
-            if graph.usage(edge.action).is_internal && reached.insert(edge.to) {
+            if graph.usage(edge.action).is_internal() && reached.insert(edge.to) {
                 pending.push(edge.to);
             }
         }

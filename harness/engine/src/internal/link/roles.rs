@@ -31,17 +31,28 @@ pub(crate) enum Role {
 
 /// The combined effect of the roles of one action.
 #[derive(Clone, Copy)]
-#[expect(clippy::struct_excessive_bools, reason = "the roles are independent")]
 pub(super) struct Usage {
     pub(super) is_requested: bool,
-    pub(super) is_internal: bool,
-    pub(super) is_on_demand: bool,
+    pub(super) initiative: Initiative,
     pub(super) is_tried_if_ignored: bool,
 }
 
+/// The occasions on which the code takes an action by itself.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Initiative {
+    Never,
+    AnyTime,
+    /// At any time, but at the latest when a request needs it.
+    OnDemand,
+}
+
 impl Usage {
+    pub(super) fn is_internal(self) -> bool {
+        self.initiative != Initiative::Never
+    }
+
     pub(super) fn is_excluded(self) -> bool {
-        !self.is_requested && !self.is_internal
+        !self.is_requested && !self.is_internal()
     }
 }
 
@@ -70,11 +81,16 @@ impl Roles {
 
     pub(super) fn usage(&self, action: &AnyAction) -> Usage {
         let has = |role| self.assigned.iter().any(|(assigned, selects)| *assigned == role && selects(action));
-        let is_internal = INTERNAL.into_iter().any(has);
+        let initiative = if has(Role::InternalOnDemand) {
+            Initiative::OnDemand
+        } else if has(Role::Internal) || has(Role::InternalOrRequested) {
+            Initiative::AnyTime
+        } else {
+            Initiative::Never
+        };
         Usage {
-            is_requested: !has(Role::Excluded) && (!is_internal || has(Role::InternalOrRequested)),
-            is_internal,
-            is_on_demand: has(Role::InternalOnDemand),
+            is_requested: !has(Role::Excluded) && (initiative == Initiative::Never || has(Role::InternalOrRequested)),
+            initiative,
             is_tried_if_ignored: has(Role::TriedIfIgnored),
         }
     }

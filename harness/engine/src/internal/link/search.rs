@@ -3,17 +3,20 @@
 //! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
 //! of threads changes nothing.
 
+use super::context::Context;
 use super::graph::{ActionId, EdgeId, Graph, StateId};
+use super::job::{Finished, Job, Mode};
 use super::map::{Hop, Map};
+use super::options::{Kept, Options};
+use super::outcome::{self, Outcome, Verdict};
 use super::plan::Plan;
 use super::progress::RunsProgress;
 use super::record::{Pace, Record};
-use super::run::{Context, Finished, Job, Mode};
 use super::starts::Starts;
 use super::tally::{Tally, gaps};
 use super::tour_length::min_tour_steps;
 use super::workers::Control;
-use super::{Options, Outcome, Verdict, experiments, machine, shrink};
+use super::{experiments, shrink};
 use crate::driver::Coverage;
 use fastrand::Rng;
 use proofmark_check::internal::{Path, cover_lazily, debug_line};
@@ -23,13 +26,20 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Tests the code, up to its first failure. The outcome has neither the model's check nor the pins.
-pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -> Outcome {
+///
+/// `adapts_to` returns true if it has removed the cause of a failure. The search then starts again.
+pub(super) fn search(
+    context: &Arc<Context>,
+    spent: &Spent,
+    adapts_to: &dyn Fn(&Record) -> bool,
+    watch: &dyn Watch,
+) -> Outcome {
     let graph = &context.graph;
     if graph.allows_tour() {
         graph.look_for_omitted_variables((0..graph.edges.len() as EdgeId).collect(), SAMPLE_BYTES);
     }
 
-    let options = &context.link.options;
+    let options = &context.options;
     let mut search = Search {
         context,
         options,
@@ -38,7 +48,7 @@ pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -
         paths: Vec::new(),
         start: Instant::now(),
         rng: Rng::with_seed(options.seed),
-        tally: Tally::new(context),
+        tally: Tally::new(graph, &context.properties.expected_failures),
         starts: Starts::default(),
         map: Arc::default(),
         learns: false,
@@ -50,9 +60,9 @@ pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -
     };
     let ended = search.run();
     if let Err(Stop::Failed(record)) = &ended
-        && (reveals_omitted_variable(graph, record) || experiments::scheduling::adapt_to(context, record, watch))
+        && (reveals_omitted_variable(graph, record) || adapts_to(record))
     {
-        return self::search(context, spent, watch);
+        return self::search(context, spent, adapts_to, watch);
     }
     if search.tour_cut.is_none()
         && let Some(edge) = search.tally.withheld().next()
@@ -74,6 +84,7 @@ pub(super) fn search(context: &Arc<Context>, spent: &Spent, watch: &dyn Watch) -
             coverage.reservations.insert(0, "this is a sample, not a complete tour".to_owned());
         }
         gaps = gaps::of_pass(&search.tally, &coverage);
+        gaps.extend(experiments::relaxed_rules(context));
     }
     spent.add_to(&mut coverage);
     Outcome {
@@ -125,8 +136,8 @@ struct Search<'a> {
     options: &'a Options,
     spent: &'a Spent,
     watch: &'a dyn Watch,
-    /// The runs that have passed on a simulated machine.
-    paths: Vec<machine::Path>,
+    /// The runs that have passed, if the tactics keep them.
+    paths: Vec<outcome::Path>,
     start: Instant,
     rng: Rng,
     tally: Tally<'a>,
@@ -219,7 +230,7 @@ impl Search<'_> {
 
     /// Repeats the last runs with tasks that fall behind, unless a walk has done that. They add no coverage.
     fn hurry_recent_runs(&mut self) -> Result<(), Stop> {
-        if !self.context.link.code.can_hurry() || self.tally.has_hurried {
+        if !self.context.can_hurry() || self.tally.has_hurried {
             return Ok(());
         }
         let jobs = self.recent_jobs.iter().map(|job| Job { pace: Pace::Hurried, ..job.clone() }).collect();
@@ -340,10 +351,8 @@ impl Search<'_> {
         if self.tour_cut.is_some() || self.tally.steps > self.tally.generated {
             walks.push(Walk::Listed);
         }
-        if self.context.link.roles.generator.is_some() {
-            // On a simulated machine, each step is repeated for hundreds of crashes.
-            let count = if self.context.link.code.machine.is_some() { 1 } else { GENERATED_WALKS };
-            walks.extend(std::iter::repeat_n(Walk::Generated, count));
+        if self.context.graph.roles.generator.is_some() {
+            walks.extend(std::iter::repeat_n(Walk::Generated, self.options.tactics.generated_walks));
         }
         walks
     }
@@ -385,7 +394,7 @@ impl Search<'_> {
     /// Walks until a comparison has rejected an unrelated state, unless one is known to be selective. That takes at most
     /// as many steps as the search so far.
     fn try_decoys(&mut self) -> Result<(), Stop> {
-        if self.context.link.code.agree.is_empty() {
+        if self.context.code.agree.is_empty() {
             return Ok(());
         }
         let mut remaining = self.tally.steps.min(MIN_WALK_STEPS);
@@ -418,9 +427,9 @@ impl Search<'_> {
             }
             if run.record.cause.is_some() {
                 self.undecided.get_or_insert(run.record);
-            } else if mode == Mode::Search && self.context.link.code.machine.is_some() {
+            } else if mode == Mode::Search && self.options.tactics.kept == Kept::Requests {
                 let initial = self.context.graph.state(run.record.initial).clone();
-                self.paths.push(machine::Path { initial, actions: run.record.requests, is_pinned: false });
+                self.paths.push(outcome::Path { initial, actions: run.record.requests, is_pinned: false });
             }
         }
         stop.map_or(Ok(()), Err)
@@ -468,7 +477,7 @@ impl Search<'_> {
         if self.watch.interrupted() {
             return Some(Stop::Interrupted);
         }
-        let limit = self.context.memory_limit().current(memory);
+        let limit = self.context.conditions().memory_limit().current(memory);
         if memory > limit {
             return Some(Stop::Memory(limit));
         }
@@ -483,7 +492,7 @@ impl Search<'_> {
         let is_sample = self.options.sample.is_some();
         match ended {
             Err(Stop::Failed(record)) => {
-                return shrink::explain(self.context, *record, &self.starts, self.watch).verdict();
+                return Verdict::of(shrink::explain(self.context, *record, &self.starts, self.watch));
             }
             Err(Stop::Interrupted) => return Verdict::Incomplete("it was interrupted".to_owned()),
             Err(Stop::Memory(limit)) => {
@@ -504,7 +513,7 @@ impl Search<'_> {
         }
 
         if let Some(record) = self.undecided.take() {
-            return shrink::explain(self.context, record, &self.starts, self.watch).verdict();
+            return Verdict::of(shrink::explain(self.context, record, &self.starts, self.watch));
         }
         if !is_sample && let Some(cut) = self.tour_cut {
             return Verdict::Incomplete(self.describe(cut));
@@ -567,8 +576,6 @@ const MAX_WALK_STEPS: u64 = 1_000_000;
 /// Walks have from 16 to 4,096 steps.
 const MIN_WALK: u64 = 16;
 const MAX_DOUBLINGS: u32 = 8;
-/// Number of walks with generated actions for each other one. They have far more states to reach.
-const GENERATED_WALKS: usize = 3;
 
 /// Bounds on the number of runs in a round, and the number for walks that prefer what earlier rounds have not tried.
 const MIN_ROUND: u64 = 8;

@@ -1,14 +1,13 @@
 //! Shrinks a failed run, and repeats it to detect flaky code.
 
 use super::conditions::SHORT_WAIT;
-use super::divergence::{Divergence, FLAKY};
-use super::experiments::scheduling;
+use super::context::Context;
+use super::divergence::Divergence;
 use super::generator::{self, Shrinking};
 use super::graph::StateId;
-use super::inbox::IN_THREAD;
+use super::job::{Job, Mode};
 use super::plan::{Plan, is_same};
 use super::record::{Cause, Pace, Record};
-use super::run::{Context, Job, Mode};
 use super::starts::Starts;
 use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
@@ -26,7 +25,7 @@ use std::time::{Duration, Instant};
 
 /// Returns the shortest run that it finds with the same kind of cause.
 pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, watch: &dyn Watch) -> Divergence {
-    if matches!(&record.cause, Some(Cause::Panic(text)) if text.starts_with(IN_THREAD)) {
+    if matches!(&record.cause, Some(Cause::Panic(panic)) if panic.is_in_thread) {
         context.conditions().wait_for_threads = SHORT_WAIT;
     }
 
@@ -35,9 +34,9 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
         context,
         watch,
         start: Instant::now(),
-        rng: Rng::with_seed(context.link.options.seed),
+        rng: Rng::with_seed(context.options.seed),
         best: record,
-        step_timeout: context.link.options.step_timeout,
+        step_timeout: context.options.step_timeout,
         tries: 1,
         hangs: 0,
         steps: 0,
@@ -45,8 +44,8 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
     };
     let is_repeatable = match &shrinker.best.cause {
         Some(Cause::TooManyStates) => false,
-        // Each repetition would leave its memory behind.
-        Some(Cause::Fatal(fatal)) => !fatal.is_out_of_memory() || context.link.code.machine.is_none(),
+        // Each repetition would leave its memory behind, unless it ends before the fatal call.
+        Some(Cause::Fatal(fatal)) => !fatal.is_out_of_memory() || context.fatal_call.get().is_some(),
         _ => true,
     };
     let repetition = match shrinker.best.cause {
@@ -55,7 +54,7 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
         _ => shrinker.explain_failure(),
     };
 
-    let mut divergence = Divergence::new(context, &shrinker.best);
+    let mut divergence = Divergence::new(&context.graph, &context.code, &shrinker.best);
     if shrinker.best.requests.len() < found_steps {
         divergence.remarks.push(format!("The run was shrunk from {}.", plural(found_steps, "step", "steps")));
     }
@@ -64,7 +63,8 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
     }
     if !watch.interrupted() {
         match repetition.or_else(|| shrinker.explain_pace()) {
-            Some(remark) => divergence.remarks.push(remark),
+            Some(Doubt::Flaky(evidence)) => divergence.note_flakiness(&evidence),
+            Some(Doubt::Other(remark)) => divergence.remarks.push(remark.to_owned()),
             None if starts.has_passed(&shrinker.best) => {
                 divergence.remarks.push(format!("An earlier run passed these steps, but now they fail. {SHARING}"));
             }
@@ -74,8 +74,8 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
     if matches!(shrinker.best.cause, Some(Cause::Hang(_))) && is_within_tokio() {
         divergence.remarks.push(format!("`assert_ok` blocks the test's own tasks and timers. {RUNTIME_ADVICE}"));
     }
-    if is_repeatable && context.link.options.marks_output {
-        shrinker.show_output(divergence.remarks.iter().any(|remark| remark.starts_with(FLAKY)));
+    if is_repeatable && context.options.marks_output {
+        shrinker.show_output(divergence.flakiness.is_some());
     }
     divergence
 }
@@ -83,20 +83,6 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
 /// Returns whether a runtime of tokio has called the test. Only its frames show that, since we do not depend on it.
 fn is_within_tokio() -> bool {
     Backtrace::force_capture().to_string().contains("runtime::scheduler::current_thread")
-}
-
-/// Performs a run at each pace, since a file has none. Returns the one that fails, or else the longer one.
-pub(super) fn run_at_each_pace(context: &Arc<Context>, job: &Job, watch: &dyn Watch) -> Option<Record> {
-    let run = |pace| run_alone(context, Job { pace, ..job.clone() }, context.link.options.step_timeout, watch);
-    let yielding = run(Pace::Yielding)?;
-    if scheduling::adapt_to(context, &yielding, watch) {
-        return run(Pace::Hurried);
-    }
-    if yielding.cause.is_some() || !context.link.code.can_hurry() {
-        return Some(yielding);
-    }
-    let hurried = run(Pace::Hurried)?;
-    Some(if hurried.cause.is_some() || hurried.requests.len() > yielding.requests.len() { hurried } else { yielding })
 }
 
 /// Performs a single run. Returns `None` if it is interrupted.
@@ -107,6 +93,13 @@ pub(super) fn run_alone(context: &Arc<Context>, job: Job, step_timeout: Duration
     let mut control = |_| if watch.interrupted() { Control::Interrupt } else { Control::Continue };
     let run = workers::perform(context, Arc::new([job]), 1, step_timeout, &mut control).pop()?;
     if watch.interrupted() { None } else { Some(run.record) }
+}
+
+/// A finding of the repetitions that a report must mention.
+enum Doubt {
+    /// The failure does not always repeat, as this text shows.
+    Flaky(String),
+    Other(&'static str),
 }
 
 struct Shrinker<'a> {
@@ -126,10 +119,10 @@ struct Shrinker<'a> {
 }
 
 impl Shrinker<'_> {
-    /// Shrinks and repeats a failure, and returns a sentence about the repetitions.
-    fn explain_failure(&mut self) -> Option<String> {
+    /// Shrinks and repeats a failure, and returns a doubt unless it always repeats.
+    fn explain_failure(&mut self) -> Option<Doubt> {
         let Some(passes) = (0..REPETITIONS).position(|_| self.repeat()) else {
-            return Some(format!("{FLAKY}: these steps failed in none of {REPETITIONS} repetitions. {SHARING}"));
+            return Some(Doubt::Flaky(format!("these steps failed in none of {REPETITIONS} repetitions. {SHARING}")));
         };
         if passes > 0 || !self.repeat() {
             self.tries = REPETITIONS;
@@ -138,24 +131,22 @@ impl Shrinker<'_> {
         self.shrink();
         let failures = (0..REPETITIONS).filter(|_| self.repeat()).count();
         if failures < REPETITIONS {
-            return Some(format!("{FLAKY}: these steps failed in {failures} of {REPETITIONS} repetitions."));
+            return Some(Doubt::Flaky(format!("these steps failed in {failures} of {REPETITIONS} repetitions.")));
         }
         if self.tries > 1 {
-            return Some(format!("{FLAKY}: the run that was found did not fail in every repetition."));
+            return Some(Doubt::Flaky("the run that was found did not fail in every repetition.".to_owned()));
         }
         None
     }
 
     /// Like `explain_failure`, but with few runs that hang, since each takes long and leaves a thread behind.
-    fn explain_hang(&mut self) -> Option<String> {
+    fn explain_hang(&mut self) -> Option<Doubt> {
         let found = self.best.clone();
         if let Some((_, before)) = found.requests.split_last() {
             let control = self.run(found.initial, Plan::Actions(before.to_vec()), Mode::Search)?;
             // A hang in `drop` comes after any number of steps.
             if control.cause.is_some() && control.visits.len() <= before.len() {
-                return Some(
-                    "It was not shrunk: the earlier steps now fail too, so the hang may block them.".to_owned(),
-                );
+                return Some(Doubt::Other(NOT_SHRUNK));
             }
         }
 
@@ -173,7 +164,7 @@ impl Shrinker<'_> {
         if is_shorter && self.repeat() {
             return None;
         }
-        Some(format!("{FLAKY}: these steps did not hang again. {SHARING}"))
+        Some(Doubt::Flaky(format!("these steps did not hang again. {SHARING}")))
     }
 
     /// Repeats the shrunk run between lines that mark its output. Flaky code gets several tries, and only the line
@@ -204,10 +195,9 @@ impl Shrinker<'_> {
         println!("==== no repetition has failed ====");
     }
 
-    /// Returns a sentence if the code differs from the model at only one pace.
-    fn explain_pace(&self) -> Option<String> {
-        let link = &self.context.link;
-        if !link.code.can_hurry() || !matches!(self.best.cause, Some(Cause::Differs(_) | Cause::Error(_))) {
+    /// Returns a doubt if the code differs from the model at only one pace.
+    fn explain_pace(&self) -> Option<Doubt> {
+        if !self.context.can_hurry() || !matches!(self.best.cause, Some(Cause::Differs(_) | Cause::Error(_))) {
             return None;
         }
         let (pace, remark) = match self.best.pace {
@@ -217,7 +207,7 @@ impl Shrinker<'_> {
         let plan = Plan::Actions(self.best.requests.clone());
         let job = Job { initial: self.best.initial, plan, seed: 0, mode: Mode::Search, pace };
         let other = run_alone(self.context, job, self.step_timeout, self.watch)?;
-        if other.cause.is_none() { Some(remark.to_owned()) } else { None }
+        if other.cause.is_none() { Some(Doubt::Other(remark)) } else { None }
     }
 
     fn shrink(&mut self) {
@@ -266,9 +256,9 @@ impl Shrinker<'_> {
     /// Shrinks an action from its first form again. A tree never returns to values that have passed once, but they may
     /// fail now that other steps have changed.
     fn simplify_action(&mut self, index: usize) -> Option<()> {
-        let Context { link, graph, .. } = &**self.context;
-        let generator = link.roles.generator.as_deref()?;
-        let state = self.best.state_after(&link.model, graph.state(self.best.initial), index);
+        let graph = &self.context.graph;
+        let generator = graph.roles.generator.as_deref()?;
+        let state = self.best.state_after(&graph.model, graph.state(self.best.initial), index);
         let origin = generator::origin(&self.best.requests[index])?;
         // If several states explain the run, the action may come from another one.
         if !is_same(&Shrinking::resume(generator, &state, origin)?.current(), &self.best.requests[index]) {
@@ -414,6 +404,7 @@ impl Shrinker<'_> {
 }
 
 pub(super) const CUT_SHORT: &str = "Shrinking was cut short, so fewer steps may fail too.";
+const NOT_SHRUNK: &str = "It was not shrunk: the earlier steps now fail too, so the hang may block them.";
 const SHARING: &str = "If runs share a file, a port or a global or thread-local variable, give each its own, or reset \
     it in `create` and set `threads(1)`.";
 const ONLY_YIELDING: &str = "It fails only if background tasks run between the steps. If their work is an action of \

@@ -3,7 +3,6 @@
 //! If runs share a file or a global variable and nothing resets it, the first run passes and all later ones fail. That
 //! repeats as reliably as a bug does, and only the earlier pass tells the two apart.
 
-use super::inbox::IN_THREAD;
 use super::record::{Cause, Record};
 use foldhash::quality::FixedState;
 use std::collections::HashSet;
@@ -27,8 +26,7 @@ impl Starts {
     pub(super) fn has_passed(&self, failed: &Record) -> bool {
         let is_in_step = match &failed.cause {
             Some(Cause::Differs(_) | Cause::Error(_) | Cause::Accepted) => true,
-            // A thread may panic some steps after the cause.
-            Some(Cause::Panic(text)) => !text.starts_with(IN_THREAD),
+            Some(Cause::Panic(panic)) => !panic.is_in_thread,
             _ => false,
         };
         // A failure in the drop has a visit after its last step.

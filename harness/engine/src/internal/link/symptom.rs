@@ -1,6 +1,6 @@
 //! The failure of an incarnation, in words. It has no transcript, since recovered code has no single initial state.
 
-use super::record::{Cause, Fatal, Mismatch};
+use super::record::{Cause, Fatal, Mismatch, Panicked};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
 use crate::internal::page::{Compared, Value, value_of};
 use proofmark_check::AnyState;
@@ -32,7 +32,7 @@ impl Symptom {
 
     /// Returns the symptom of a panic.
     pub fn panic(message: String) -> Self {
-        Self::new(&Cause::Panic(message), &[])
+        Self::new(&Cause::Panic(Panicked::from(message)), &[])
     }
 
     /// Returns the symptom of a panic with which tokio asks for a runtime.
@@ -65,7 +65,7 @@ impl Symptom {
                 Self { compared: side_by_side(mismatch, &values), ..new(Rule::Agreement, &summary, &details) }
             }
             Cause::Error(text) => new(Rule::NoError, "the code returns an error", text),
-            Cause::Panic(text) => new(Rule::NoPanic, "the code panics", text),
+            Cause::Panic(panic) => new(Rule::NoPanic, "the code panics", &panic.text),
             Cause::Hang(timeout) => {
                 let limit = duration(timeout.as_secs_f64());
                 let advice = format!("The call did not return within {limit}. If it is slow, raise `step_timeout`.");

@@ -3,10 +3,10 @@
 pub(super) mod gaps;
 
 use super::graph::{Edge, Graph};
+use super::job::Finished;
 use super::kinds::{Kind, MAX_KINDS};
 use super::moves::Moves;
 use super::record::Pace;
-use super::run::{Context, Finished};
 use crate::driver::Coverage;
 use foldhash::fast::FixedState;
 use proofmark_check::text::plural;
@@ -15,8 +15,9 @@ use std::collections::HashSet;
 
 /// The sum of the runs so far.
 pub(super) struct Tally<'a> {
-    context: &'a Context,
     graph: &'a Graph,
+    /// The properties that the model is known to violate. The code need not reach their goals.
+    expected_failures: &'a [String],
     pub(super) runs: u64,
     pub(super) steps: u64,
     /// Number of runs with generated actions, and of their steps.
@@ -45,17 +46,16 @@ struct EdgeUse {
 }
 
 impl<'a> Tally<'a> {
-    pub(super) fn new(context: &'a Context) -> Self {
-        let graph = &context.graph;
+    pub(super) fn new(graph: &'a Graph, expected_failures: &'a [String]) -> Self {
         let mut kinds: Vec<_> = graph.kinds.iter().map(|kind| (kind.clone(), Moves::default())).collect();
-        let switched_off = context.link.model.switched_off();
+        let switched_off = graph.model.switched_off();
         for (kind, _) in &mut kinds {
             kind.is_required &= !switched_off.contains(&&*kind.name);
         }
         let edges = vec![EdgeUse::default(); graph.edges.len()];
         Self {
-            context,
             graph,
+            expected_failures,
             runs: 0,
             steps: 0,
             generated_runs: 0,

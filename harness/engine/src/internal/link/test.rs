@@ -140,10 +140,16 @@ fn replay_pin(link: &Link, environment: &Environment) -> Option<Coverage> {
 /// Runs a link when no other test searches, and prints its progress if it is slow.
 #[track_caller]
 pub fn run(link: &Link) -> Outcome {
+    run_with(link, Link::run)
+}
+
+/// Like [`run`], with this way to run the link.
+#[track_caller]
+pub(super) fn run_with(link: &Link, run: fn(&Link, &dyn Watch) -> Result<Outcome, String>) -> Outcome {
     let name = &link.name;
     let slow_build = SlowBuild { is_optimised: link.config.is_optimised };
     let watch = SlowTest { name, slow_build, pace: Pace::default() };
-    in_turn(name, || link.run(&watch))
+    in_turn(name, || run(link, &watch))
 }
 
 /// Requires that the code conforms, and prints the reservations about the model's own check.

@@ -1,10 +1,10 @@
 //! A run in words and values, for messages, files and the explorer.
 
 use super::candidates::MAX_CANDIDATES;
-use super::inbox::BACKTRACE;
+use super::code::Code;
+use super::graph::Graph;
 use super::kinds::kind_name;
-use super::record::{Call, Cause, Manner, Mismatch, MoveId, Record};
-use super::run::Context;
+use super::record::{Call, Cause, Manner, Mismatch, MoveId, Panicked, Record};
 use proofmark_check::internal::{OMITTED_STATE, debug_line};
 use proofmark_check::text::{abridge, count, duration};
 use proofmark_check::{AnyState, Step, state_text};
@@ -111,9 +111,9 @@ impl Rule {
 impl Transcript {
     /// Returns the run with the behaviour that ends at `tip`. If the states of a long run are large, a placeholder
     /// replaces those in its middle.
-    pub(super) fn new(context: &Context, record: &Record, tip: Option<MoveId>) -> Self {
-        let model = &context.link.model;
-        let mut state = context.graph.state(record.initial).clone();
+    pub(super) fn new(graph: &Graph, record: &Record, tip: Option<MoveId>) -> Self {
+        let model = &graph.model;
+        let mut state = graph.state(record.initial).clone();
         let initial = model.value(&state);
         let initial_messages = model.initial_messages(&state);
         let mut remaining: Vec<_> = record.moves_back_from(tip).collect();
@@ -183,7 +183,7 @@ impl Transcript {
 }
 
 /// Describes a run that has a cause.
-pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Transcript, Failure) {
+pub(super) fn describe(graph: &Graph, code: &Code, record: &Record, cause: &Cause) -> (Transcript, Failure) {
     let last = record.requests.last();
     let request = last.map_or_else(|| "`create`".to_owned(), |request| abridge(&debug_line(request), MAX_REQUEST));
     let when = match record.call {
@@ -194,7 +194,7 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
     };
     let new = |rule, headline, message: Option<&str>| Failure {
         rule,
-        evidence: last.map_or_else(|| "create".to_owned(), |request| kind_name(&context.link.model, request)),
+        evidence: last.map_or_else(|| "create".to_owned(), |request| kind_name(&graph.model, request)),
         headline,
         message: message.map(str::to_owned),
         backtrace: None,
@@ -204,24 +204,23 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
 
     let failure = match cause {
         Cause::Differs(mismatch) => {
-            return compare(context, record, mismatch, new(Rule::Agreement, headline(mismatch, &request), None));
+            return compare(graph, record, mismatch, new(Rule::Agreement, headline(mismatch, &request), None));
         }
         Cause::BeyondBoundary(cause) => {
-            let (transcript, failure) = describe(context, record, cause);
+            let (transcript, failure) = describe(graph, code, record, cause);
             let headline = format!("{}, unless the code has left the boundary", failure.headline);
             let message = failure.message.map_or_else(String::new, |message| message + "\n") + BOUNDARY_ADVICE;
             return (transcript, Failure { rule: Rule::Undecided, headline, message: Some(message), ..failure });
         }
         Cause::Error(text) => new(Rule::NoError, format!("the code returns an error {when}"), Some(text)),
-        Cause::Panic(text) if context.link.code.lacks_runtime(text) => {
+        Cause::Panic(Panicked { text, .. }) if code.lacks_runtime(text) => {
             let message = format!("{}\n{RUNTIME_ADVICE}", text.lines().next().unwrap_or_default());
             new(Rule::Undecided, format!("the code needs a tokio runtime {when}"), Some(&message))
         }
         Cause::Fatal(fatal) => new(Rule::NoAbort, format!("the code {} {when}", fatal.verb), Some(&fatal.message)),
-        Cause::Panic(text) => {
-            let mut parts = text.splitn(2, BACKTRACE);
-            let failure = new(Rule::NoPanic, format!("the code panics {when}"), parts.next());
-            Failure { backtrace: parts.next().map(str::to_owned), ..failure }
+        Cause::Panic(Panicked { text, backtrace, .. }) => {
+            let failure = new(Rule::NoPanic, format!("the code panics {when}"), Some(text));
+            Failure { backtrace: backtrace.clone(), ..failure }
         }
         Cause::Hang(timeout) => {
             let limit = duration(timeout.as_secs_f64());
@@ -246,7 +245,7 @@ pub(super) fn describe(context: &Context, record: &Record, cause: &Cause) -> (Tr
             new(Rule::Undecided, headline, Some(advice))
         }
     };
-    (Transcript::new(context, record, record.tip), failure)
+    (Transcript::new(graph, record, record.tip), failure)
 }
 
 fn headline(mismatch: &Mismatch, request: &str) -> String {
@@ -257,7 +256,7 @@ fn headline(mismatch: &Mismatch, request: &str) -> String {
 }
 
 /// Adds the nearest candidates to a failure, and returns the run with the nearest one.
-fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure: Failure) -> (Transcript, Failure) {
+fn compare(graph: &Graph, record: &Record, mismatch: &Mismatch, mut failure: Failure) -> (Transcript, Failure) {
     let name = name_of(mismatch.name.as_ref());
     let mut candidates = Vec::new();
     for (tip, expected) in &mismatch.candidates {
@@ -265,7 +264,7 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
             .push((*tip, expected.as_ref().map_or_else(Vec::new, |model| differences(name, &mismatch.code, model))));
     }
     candidates.sort_by_key(|(_, differences)| differences.len());
-    let nearest = Transcript::new(context, record, candidates[0].0);
+    let nearest = Transcript::new(graph, record, candidates[0].0);
 
     if let Some(name) = &mismatch.name {
         failure.evidence.clone_from(name);
@@ -284,11 +283,11 @@ fn compare(context: &Context, record: &Record, mismatch: &Mismatch, mut failure:
             failure.more_allowed += 1;
             continue;
         }
-        let model = &context.link.model;
+        let model = &graph.model;
         let moves = record.moves_back_from(tip).take_while(|taken| taken.step == record.requests.len());
         let mut actions: Vec<_> = moves.map(|taken| model.action_in_words(&taken.action)).collect();
         actions.reverse();
-        let state = model.value(&record.state_at(model, context.graph.state(record.initial), tip));
+        let state = model.value(&record.state_at(model, graph.state(record.initial), tip));
         failure.allowed.push(Allowed { actions, state, differences });
     }
     (nearest, failure)

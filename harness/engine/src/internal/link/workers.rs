@@ -1,9 +1,10 @@
 //! The runs of a link as work for the [pool].
 
+use super::context::Context;
 use super::inbox::Report;
+use super::job::{Finished, Job, Monitor};
 use super::record::{Cause, Fatal};
-use super::run::{self, Context, Finished, Job, Monitor};
-use super::{last_words, thread_tags};
+use super::{last_words, run, thread_tags};
 pub(super) use crate::internal::pool::Control;
 use crate::internal::pool::{self, Work};
 use std::sync::Arc;
@@ -20,7 +21,7 @@ pub(super) fn perform(
 ) -> Vec<Finished> {
     // A journal describes one run, since the death of a process does not say which thread has caused it.
     // Runs may rely on that also where no child is started.
-    let threads = if context.link.options.child_process { 1 } else { threads };
+    let threads = if context.options.child_process { 1 } else { threads };
     pool::perform(Runs { context: Arc::clone(context), jobs, step_timeout }, threads, step_timeout, control)
 }
 
@@ -60,7 +61,7 @@ impl Work for Runs {
                 }
             })
         };
-        let run = run::run(&self.context, &self.jobs[job], monitor, &report, is_cancelled)?;
+        let run = run::run(&self.context, &self.jobs[job], monitor, report, is_cancelled)?;
         Ok(Finished { job, worker, ..run })
     }
 
@@ -82,7 +83,7 @@ impl Work for Runs {
 
     fn memory_limit(&self) -> u64 {
         // The code under test is not to blame for the growth of other processes.
-        self.context.memory_limit().whole()
+        self.context.conditions().memory_limit().whole()
     }
 
     fn report_growth(&self, monitor: &Monitor, message: String) {
@@ -112,7 +113,7 @@ impl Work for Runs {
             record.cause = Some(known.unwrap_or(Cause::Hang(timeout)));
         }
         thread_tags::release(&inbox);
-        if let Some(journal) = self.context.journal() {
+        if let Some(journal) = self.context.journal {
             journal.clear();
         }
         Some(Finished { steps: record.requests.len() as u64, record, ..Finished::default() })

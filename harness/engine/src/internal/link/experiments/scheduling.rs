@@ -3,11 +3,12 @@
 //! Its model says that their work happens only in that action, so correct code differs if they also run between steps.
 
 use crate::internal::link::code::Scheduling;
+use crate::internal::link::context::{Context, Invariants};
 use crate::internal::link::graph::Graph;
+use crate::internal::link::job::{Job, Mode};
 use crate::internal::link::plan::Plan;
 use crate::internal::link::record::{Cause, Pace, Record};
 use crate::internal::link::roles::Role;
-use crate::internal::link::run::{Context, Job, Mode};
 use crate::internal::link::shrink::run_alone;
 use crate::internal::link::{Link, Verdict};
 use proofmark_check::Watch;
@@ -16,8 +17,13 @@ use std::sync::atomic::Ordering::Relaxed;
 
 /// Returns whether a run has failed only because a task did the work of such an action early. If so, all later runs of
 /// the link are hurried.
-pub(in crate::internal::link) fn adapt_to(context: &Arc<Context>, failed: &Record, watch: &dyn Watch) -> bool {
-    let code = &context.link.code;
+pub(in crate::internal::link) fn adapt_to(
+    link: &Link,
+    context: &Arc<Context>,
+    failed: &Record,
+    watch: &dyn Watch,
+) -> bool {
+    let code = &link.code;
     let is_difference = matches!(failed.cause, Some(Cause::Differs(_) | Cause::Error(_) | Cause::Accepted));
     if !is_difference || !code.yields() || failed.pace == Pace::Hurried || code.scheduling.is_experiment {
         return false;
@@ -25,7 +31,7 @@ pub(in crate::internal::link) fn adapt_to(context: &Arc<Context>, failed: &Recor
 
     let depends_on_pace = (0..TRIALS)
         .all(|_| passes(context, failed, Pace::Hurried, watch) && !passes(context, failed, Pace::Yielding, watch));
-    let is_by_test = depends_on_pace && is_early_work(&context.link, failed, watch);
+    let is_by_test = depends_on_pace && is_early_work(link, failed, watch);
     code.scheduling.is_by_test.store(is_by_test, Relaxed);
     is_by_test
 }
@@ -48,7 +54,7 @@ fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
     let mut lenient = experiment(link);
     lenient.roles.assigned.push((Role::InternalOrRequested, Arc::new(move |action| waiting.contains(action))));
     let Ok(graph) = Graph::new(&lenient.model, &lenient.roles) else { return false };
-    passes(&Context::new(&lenient, graph, false), failed, Pace::Yielding, watch)
+    passes(&lenient.context(graph, Invariants::InGeneratedRuns), failed, Pace::Yielding, watch)
         && lenient.search_for_divergence(watch).is_ok_and(|outcome| !matches!(outcome.verdict, Verdict::Diverges(_)))
 }
 
@@ -64,7 +70,7 @@ fn experiment(link: &Link) -> Link {
 fn passes(context: &Arc<Context>, run: &Record, pace: Pace, watch: &dyn Watch) -> bool {
     let job =
         Job { initial: run.initial, plan: Plan::Actions(run.requests.clone()), seed: 0, mode: Mode::Search, pace };
-    run_alone(context, job, context.link.options.step_timeout, watch).is_some_and(|record| record.cause.is_none())
+    run_alone(context, job, context.options.step_timeout, watch).is_some_and(|record| record.cause.is_none())
 }
 
 /// Number of times that each pace must have the same result, so that flaky code is not excused.

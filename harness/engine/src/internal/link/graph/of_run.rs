@@ -184,7 +184,7 @@ impl Graph {
     /// Returns false if no step but a refused or an ignored request starts in a state.
     pub(in crate::internal::link) fn may_leave(&self, state: StateId) -> bool {
         let is_exit =
-            |edge: &Edge| edge.status == Status::Enabled && (edge.is_request || self.usage(edge.action).is_internal);
+            |edge: &Edge| edge.status == Status::Enabled && (edge.is_request || self.usage(edge.action).is_internal());
         if self.edges_of(state).iter().any(is_exit) {
             return true;
         }
@@ -212,7 +212,7 @@ impl Graph {
         let first_request = self.requests.len() as u32;
         if self.roles.has_internal_steps() {
             for action in self.listed(from) {
-                if self.usage(action).is_internal {
+                if self.usage(action).is_internal() {
                     self.add_if_enabled(from, action);
                 }
             }
@@ -226,7 +226,7 @@ impl Graph {
         if let Some(chain) = &mut self.chain {
             chain.kept.retain(|(id, _)| *id == from);
         }
-        let is_kept = |edge: &&Edge| !self.growth.is_lazy || self.usage(edge.action).is_internal;
+        let is_kept = |edge: &&Edge| !self.growth.is_lazy || self.usage(edge.action).is_internal();
         let kept: Vec<_> = self.edges_of(from).iter().filter(is_kept).copied().collect();
         let is_new = |action| kept.iter().all(|edge| edge.action != action);
 
@@ -293,7 +293,7 @@ impl Graph {
             let mut next = 0;
             while next < reached.len().min(MAX_CANDIDATES) {
                 self.expand(reached[next]);
-                let internal = self.edges_of(reached[next]).iter().filter(|edge| self.usage(edge.action).is_internal);
+                let internal = self.edges_of(reached[next]).iter().filter(|edge| self.usage(edge.action).is_internal());
                 reached.extend(internal.map(|edge| edge.to).filter(|&to| seen.insert(to)));
                 next += 1;
             }

@@ -6,8 +6,8 @@
 use super::Tally;
 use crate::driver::Coverage;
 use crate::internal::gaps::{
-    FEW_TRANSITIONS, Gap, HELD_BACK_TASKS, INEFFECTIVE_ACTION, INITIAL_STATE_ONLY, MISSED_GOAL, THREAD_LOCAL_STATE,
-    UNSEEN_INTERNAL, UNTAKEN_ACTION, UNUSED_OPTION,
+    FEW_TRANSITIONS, Gap, INEFFECTIVE_ACTION, INITIAL_STATE_ONLY, MISSED_GOAL, UNSEEN_INTERNAL, UNTAKEN_ACTION,
+    UNUSED_OPTION,
 };
 use crate::internal::link::graph::{ActionId, Edge};
 use crate::internal::link::kinds::Kind;
@@ -29,11 +29,7 @@ pub(in crate::internal::link) fn vacuity(tally: &Tally<'_>, is_complete: bool) -
 /// Returns the gaps of a result that is not vacuous.
 pub(in crate::internal::link) fn of_pass(tally: &Tally<'_>, coverage: &Coverage) -> Vec<Gap> {
     let mut gaps = Vec::new();
-    // Each step of a test of crash points is repeated for hundreds of crashes, so a small sample is usual there.
-    let is_sample_of_crashes = tally.context.link.code.machine.is_some() && !coverage.is_complete;
-    if !is_sample_of_crashes {
-        gaps.extend(few_transitions(tally, coverage));
-    }
+    gaps.extend(few_transitions(tally, coverage));
 
     for name in tally.outermost(is_unseen_internal) {
         gaps.push(UNSEEN_INTERNAL.gap_of(name, format!("no run showed the internal `{name}`")));
@@ -57,12 +53,10 @@ pub(in crate::internal::link) fn of_pass(tally: &Tally<'_>, coverage: &Coverage)
         gaps.extend(missed_goals(tally));
         gaps.extend(unchosen_flags(tally));
     }
-    // On a machine, recovered code gets generated actions in any case.
-    if tally.graph.roles.generator.is_some() && tally.generated_runs == 0 && tally.context.link.code.machine.is_none() {
+    if tally.graph.roles.generator.is_some() && tally.generated_runs == 0 {
         let reason = "`generate` has no effect, since `walk_steps` or `sample` leaves no steps for its walks";
         gaps.push(UNUSED_OPTION.gap_of("generate", reason));
     }
-    gaps.extend(relaxed_rules(tally));
     gaps
 }
 
@@ -87,21 +81,6 @@ fn few_transitions(tally: &Tally<'_>, coverage: &Coverage) -> Option<Gap> {
     let at_least = if coverage.transitions.is_some() { "" } else { "at least " };
     let reason = format!("the code took only {} of {at_least}{} transitions", count(coverage.taken), count(known));
     Some(FEW_TRANSITIONS.gap(reason))
-}
-
-/// Returns a gap for each rule that the search has relaxed after a failure, to see whether that was its only cause.
-fn relaxed_rules(tally: &Tally<'_>) -> Vec<Gap> {
-    let code = &tally.context.link.code;
-    let mut gaps = Vec::new();
-    if tally.context.conditions().needs_new_threads {
-        let reason = "each run got a new thread, since the thread-local state of one run made the next one fail";
-        gaps.push(THREAD_LOCAL_STATE.gap(reason));
-    }
-    if code.runtime.is_some() && !code.yields() {
-        let reason = "background tasks ran only while an action waited, since the model allows their work only then";
-        gaps.push(HELD_BACK_TASKS.gap(reason));
-    }
-    gaps
 }
 
 pub(super) fn is_unseen_internal(kind: &Kind, moves: &Moves) -> bool {
@@ -182,7 +161,9 @@ fn missed_goals(tally: &Tally<'_>) -> Vec<Gap> {
     }
 
     let mut gaps = unmet_needs(tally, &|action| !is_taken[action as usize]);
-    for property in liveness::missed_goals(tally.context, &|edge| tally.edges[edge.id as usize].is_taken) {
+    for property in
+        liveness::missed_goals(graph, tally.expected_failures, &|edge| tally.edges[edge.id as usize].is_taken)
+    {
         let gap = MISSED_GOAL.gap_of(property, format!("no run reached the goal of `{property}`"));
         if gaps.iter().all(|other| other.name() != gap.name()) {
             gaps.push(gap);
@@ -194,12 +175,12 @@ fn missed_goals(tally: &Tally<'_>) -> Vec<Gap> {
 fn unmet_needs(tally: &Tally<'_>, is_unseen: &dyn Fn(ActionId) -> bool) -> Vec<Gap> {
     let graph = tally.graph;
     let is_taken = |edge: &Edge| tally.edges[edge.id as usize].is_taken;
-    let is_unseen = |action| graph.usage(action).is_internal && is_unseen(action);
+    let is_unseen = |action| graph.usage(action).is_internal() && is_unseen(action);
     let gap = |Need { property, action }| {
         let action = debug_line(graph.action(action));
         MISSED_GOAL.gap_of(property, format!("no run showed the internal {action}, which `{property}` needs"))
     };
-    liveness::unmet_needs(tally.context, &is_taken, &is_unseen).into_iter().map(gap).collect()
+    liveness::unmet_needs(graph, tally.expected_failures, &is_taken, &is_unseen).into_iter().map(gap).collect()
 }
 
 /// The value of one `bool` in the actions of a kind.
@@ -224,7 +205,7 @@ fn unchosen_flags(tally: &Tally<'_>) -> Vec<Gap> {
         }
         if used.is_taken {
             taken.insert(edge.action);
-        } else if used.was_requested && edge.is_change() && !graph.usage(edge.action).is_internal {
+        } else if used.was_requested && edge.is_change() && !graph.usage(edge.action).is_internal() {
             offered.insert(edge.action);
         }
     }
