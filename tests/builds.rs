@@ -163,7 +163,6 @@ const DEFAULT_FEATURES: &[&str] = &[
     "proofmark-loom/mutants",
     "proofmark-shuttle/mutants",
     "proofmark-sim/hooks",
-    "proofmark-stress/mutants",
     "proofmark-threads/loom",
     "proofmark-threads/shuttle",
 ];

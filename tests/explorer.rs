@@ -498,10 +498,8 @@ fn histories_of_threads_stand_beside_their_model() {
     };
     assert!(refused("cancelled-head", Some("leave-serves-nobody"), 2).contains("fails after"));
     assert_eq!(refused("downgrade", None, 99), "downgrade has 3 distinct histories");
-    // A crowd is too many for the model; real threads are never the same twice.
+    // A crowd is too many for the model.
     assert_eq!(ask("crowd", None, Some(2))["verdict"], "ordered");
-    assert_eq!(ask("downgrade-stress", None, None)["history"], Value::Null);
-    assert!(refused("downgrade-stress", None, 1).contains("not reproducible"));
 }
 
 /// The whole graph is summarised without losing a state, and says what it leaves out.

@@ -1,5 +1,5 @@
-//! Small programs of some threads that meet at a lock table: loom runs them in every interleaving, shuttle in random
-//! ones, and real threads as it happens.
+//! Small programs of some threads that meet at a lock table: loom runs them in every interleaving, and shuttle in
+//! random ones.
 //!
 //! Each case is one function. What its threads call and are told is a history, and the judge that comes from outside
 //! says whether a lock table may behave so. What a case asserts itself is what a history cannot tell: that what a lock

@@ -1,8 +1,9 @@
 //! Runs a system's concurrent code in many interleavings.
 //!
 //! A system provides cases, each with a few threads that use its code and a check of their history. The system also
-//! chooses the explorer: loom for all interleavings, shuttle for a sample of larger cases, or real threads for
-//! comparison. Each case runs in a child process, since an explorer may abort the process on a failure.
+//! chooses the explorer: loom for all interleavings, or shuttle for a sample of larger cases. Both are deterministic,
+//! so a case meets the same histories in the same order in each run. Each case runs in a child process, since an
+//! explorer may abort the process on a failure.
 //!
 //! A case reports a failure by panicking. [`evidence_of`] classifies the message: it comes from an explorer, from
 //! [`unexplained`], or else from an assertion of the case. An unknown message from the sources of loom or shuttle
@@ -40,7 +41,7 @@ pub trait Interleavings: Send + Sync {
     fn cases(&self) -> Vec<Case>;
 
     /// The public functions of the concurrent code. Cases report their calls to [`Counter::called`], and the check of
-    /// interleavings is *vacuous* while loom or shuttle runs no case that calls one of these.
+    /// interleavings is *vacuous* unless each of these is called by some case.
     fn functions(&self) -> Vec<&'static str> {
         Vec::new()
     }
@@ -135,12 +136,6 @@ pub enum Explorer {
         /// Number of interleavings.
         schedules: u64,
     },
-    /// Runs on real threads, as the machine schedules them. The check of interleavings runs these cases too, and
-    /// diverges if one fails. One that passes is no evidence that the code is correct.
-    Stress {
-        /// Number of runs.
-        repetitions: u64,
-    },
 }
 
 impl Explorer {
@@ -149,7 +144,14 @@ impl Explorer {
         match self {
             Explorer::Loom { .. } => "loom",
             Explorer::Shuttle { .. } => "shuttle",
-            Explorer::Stress { .. } => "stress",
+        }
+    }
+
+    /// Returns the bound on preemptions, if there is one.
+    pub const fn preemptions(self) -> Option<usize> {
+        match self {
+            Explorer::Loom { preemptions } => preemptions,
+            Explorer::Shuttle { .. } => None,
         }
     }
 }

@@ -207,7 +207,7 @@ impl Conformance {
                 at: format!("the case {}", case.case),
                 property: evidence.clone(),
                 evidence,
-                event: Some(format!("{interleaving}, by {}", case.explorer)),
+                event: Some(format!("{interleaving}, by {}", case.explorer.name())),
                 explanation: case.why.clone(),
                 ..FoundDivergence::default()
             }

@@ -33,7 +33,7 @@ pub struct RunView {
     pub diverges_at: Option<usize>,
     /// Explanation of the verdict.
     pub why: Option<String>,
-    /// Position of this history, if its case is deterministic.
+    /// Position of this history, if the run is one of a case.
     pub history: Option<HistoryView>,
 }
 

@@ -3,7 +3,7 @@
 use crate::{Case, InputError, ModelEntry, MutantEntry, SystemEntry};
 use proofmark_check::verdict::{PropertyVerdict, Verdict};
 use proofmark_check::{Cut, Finding, Options, Outcome, Watch, panics};
-use proofmark_conform::interleave::{self, Explorer, Runner};
+use proofmark_conform::interleave::{self, Runner};
 use proofmark_conform::links::{GuardMutation, Link, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_vocabulary::Profile;
@@ -40,21 +40,7 @@ pub struct MutantResult {
     /// Number of the interleaving that showed the bug.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interleavings: Option<u64>,
-    /// Result of running the test cases on real threads, if there are such cases.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub stress: Option<StressResult>,
     /// Duration in seconds.
-    pub seconds: f64,
-}
-
-/// Result of stress tests alone. It is only measured: they need not detect the mutant.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct StressResult {
-    /// The evidence, if they detected the bug.
-    pub by: Option<String>,
-    /// The case that noticed it.
-    pub case: Option<&'static str>,
-    /// Duration in seconds, up to the detection or in all.
     pub seconds: f64,
 }
 
@@ -141,7 +127,6 @@ pub fn judge(
         events,
         seeds: Vec::new(),
         interleavings: None,
-        stress: None,
         seconds: started.elapsed().as_secs_f64(),
     }))
 }
@@ -256,39 +241,26 @@ fn judge_by_runs<'a>(
 }
 
 /// Judges a mutant by the system's test cases for concurrent code, up to the first that detects it. Returns `None`
-/// if there are no cases, or the user stopped them. With `stress`, also runs the cases for real threads.
+/// if there are no cases, or the user stopped them.
 ///
 /// # Errors
 /// If no child process can be started.
 pub fn judge_by_cases(
     system: &SystemEntry,
     mutant: &MutantEntry,
-    stress: bool,
     runner: &Runner,
     watch: &dyn Watch,
 ) -> Result<Option<MutantResult>, String> {
     let Some(interleavings) = system.interleavings else { return Ok(None) };
     let cases = interleave::cases(interleavings, Profile::Ci, Some(mutant.name));
-    let is_stress = |case: &interleave::Case| matches!(case.explorer, Explorer::Stress { .. });
-    let (mut stressed, explored): (Vec<_>, Vec<_>) = cases.into_iter().partition(is_stress);
-    stressed.retain(|_| stress);
     let started = Instant::now();
-    let cases = runner.run(system.name, &explored, Some(mutant.name), watch)?.results;
+    let cases = runner.run(system.name, &cases, Some(mutant.name), watch)?.results;
     let kill = cases.iter().find(|case| case.verdict == ConformVerdict::Diverged);
     let interleavings = kill.map(|case| case.interleavings).filter(|known| *known > 0);
     let place = kill.map_or_else(|| "all cases".to_owned(), |case| format!("the case {}", case.case));
     let found = Conformance::of_cases(system.name, Some(mutant.name), cases, started.elapsed().as_secs_f64());
     let result = MutantResult { interleavings, events: None, ..of_link(mutant, &found, place) };
-    let started = Instant::now();
-    let stressed = runner.run(system.name, &stressed, Some(mutant.name), watch)?.results;
-    // One that never ends is noticed by whoever waits for it.
-    let noticed = stressed.iter().find(|case| case.evidence.is_some());
-    let stress = (!stressed.is_empty()).then(|| StressResult {
-        by: noticed.and_then(|case| case.evidence.clone()),
-        case: noticed.map(|case| case.case),
-        seconds: started.elapsed().as_secs_f64(),
-    });
-    Ok((!watch.interrupted()).then_some(MutantResult { stress, ..result }))
+    Ok((!watch.interrupted()).then_some(result))
 }
 
 /// Returns the link that detects such guards.
@@ -352,7 +324,6 @@ pub fn judge_guard(
             events: found.divergence.as_ref().map(|divergence| divergence.events),
             seeds: Vec::new(),
             interleavings: None,
-            stress: None,
             seconds: found.seconds,
         }
     };
@@ -381,7 +352,6 @@ pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) 
         events: found.divergence.as_ref().map(|divergence| divergence.events),
         seeds: Vec::new(),
         interleavings: None,
-        stress: None,
         seconds: found.seconds,
     }
 }

@@ -228,7 +228,6 @@ fn cases_of(session: &mut Session<'_>, system: &SystemEntry) {
                 format!("every interleaving with at most {}", plural(bound, "preemption", "preemptions"))
             }
             Explorer::Shuttle { schedules } => format!("{} random interleavings", count(schedules)),
-            Explorer::Stress { repetitions } => format!("{} runs on real threads", count(repetitions)),
         };
         let recorded = case.recorded.map_or_else(String::new, |recorded| format!(", recorded: {}", count(recorded)));
         let deep = if case.profile == Profile::Deep { ", run with --profile deep" } else { "" };
@@ -241,7 +240,7 @@ fn cases_of(session: &mut Session<'_>, system: &SystemEntry) {
 fn case(case: &Case) -> Json {
     let (preemptions, runs) = match case.explorer {
         Explorer::Loom { preemptions } => (preemptions, None),
-        Explorer::Shuttle { schedules: runs } | Explorer::Stress { repetitions: runs } => (None, Some(runs)),
+        Explorer::Shuttle { schedules } => (None, Some(schedules)),
     };
     json!({
         "name": case.name,

@@ -7,14 +7,12 @@ use super::session::Session;
 use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
 use crate::report::format::{count, duration, mutant as word, plural};
 use proofmark_check::Options;
-use proofmark_conform::interleave::{self, Explorer};
 use proofmark_conform::links::{GuardMutation, Link};
 use proofmark_conform::steps::REFINES;
 use proofmark_registry::internal::mutant::counterexample;
-use proofmark_registry::mutants::{self, MutantResult, MutantVerdict, StressResult};
+use proofmark_registry::mutants::{self, MutantResult, MutantVerdict};
 use proofmark_registry::service::Suite;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
-use proofmark_vocabulary::Profile;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -40,9 +38,6 @@ pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> CommandResul
         let style = if killed == plan.planted() { GOOD } else { BAD };
         session.out.line("");
         session.out.line(format_args!("{style}{killed} killed{style:#} of {of}"));
-        if let Some(message) = by_stress(session.mutants()) {
-            session.out.line(message);
-        }
     }
     session.write_reports(None);
     Ok(exit::ended(code, all))
@@ -63,16 +58,6 @@ pub(super) fn killed(results: &[MutantResult]) -> usize {
     let unforeseen: BTreeSet<_> = results.iter().filter(|result| !result.foreseen).map(name).collect();
     let killed = results.iter().filter(|result| result.verdict == MutantVerdict::Killed).map(name);
     killed.filter(|name| !unforeseen.contains(name)).collect::<BTreeSet<_>>().len()
-}
-
-/// Summarises how many of the mutants that the check of interleavings killed were also caught by stress tests; `None`
-/// if there are none.
-fn by_stress(results: &[MutantResult]) -> Option<String> {
-    let killed = results.iter().filter(|result| result.verdict == MutantVerdict::Killed);
-    let stressed: Vec<_> = killed.filter_map(|result| result.stress.as_ref()).collect();
-    let noticed = stressed.iter().filter(|stress| stress.by.is_some()).count();
-    let of = plural(stressed.len(), "mutant killed by interleavings", "mutants killed by interleavings");
-    (!stressed.is_empty()).then(|| format!("stress tests alone catch {noticed} of {of}"))
 }
 
 /// Selection of the mutants to print.
@@ -103,7 +88,7 @@ pub(super) enum Effort {
     Kill,
     /// Also whether the other links miss it.
     Check,
-    /// Also measures events and seeds, runs the links that need not catch it, and tries stress tests alone.
+    /// Also measures events and seeds, and runs the links that need not catch it.
     Measure,
 }
 
@@ -204,11 +189,6 @@ fn plant_in_system(
     let of_system = |(row, ..): &&(&ModelEntry, &MutantEntry, Case)| row.target == (system.name, Link::Refinement);
     let width = plan.cases.iter().filter(of_system).map(|(_, mutant, _)| mutant.name.len()).max().unwrap_or(0);
     let columns: Vec<_> = system.own_links().into_iter().map(Link::name).collect();
-    let columns = if plan.effort == Effort::Measure && has_stress(system) {
-        [columns, vec!["stress tests alone"]].concat()
-    } else {
-        columns
-    };
     heading(session, shown, &format!("mutants of {}'s code", system.name), width, &columns);
     for (row, mutant, case) in plan.cases.iter().filter(of_system) {
         let Some(results) = plant_in_code(session, system, (row, mutant, case), plan.effort, options)? else {
@@ -246,7 +226,7 @@ fn plant_in_code(
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);
     if links.contains(&Link::Interleavings) {
-        let Some(result) = by_cases(session, system, mutant, (&label, effort))? else { return Ok(None) };
+        let Some(result) = by_cases(session, system, mutant, &label)? else { return Ok(None) };
         results.push(result);
     }
     Ok(Some(results))
@@ -257,22 +237,15 @@ fn by_cases(
     session: &Session<'_>,
     system: &SystemEntry,
     mutant: &MutantEntry,
-    (label, effort): (&str, Effort),
+    label: &str,
 ) -> Result<Option<MutantResult>, Failure> {
     let runner = cases::runner()?;
     let watcher = session.watcher(label.to_owned());
-    let stress = effort == Effort::Measure;
-    match panics::catch(|| mutants::judge_by_cases(system, mutant, stress, &runner, &watcher)) {
+    match panics::catch(|| mutants::judge_by_cases(system, mutant, &runner, &watcher)) {
         Ok(Ok(result)) => Ok(result),
         Ok(Err(failed)) => Err(Failure::Internal(failed)),
         Err(panicked) => Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
     }
-}
-
-/// Whether some case runs real threads as they please.
-fn has_stress(system: &SystemEntry) -> bool {
-    let is_stress = |case: &interleave::Case| matches!(case.explorer, Explorer::Stress { .. });
-    system.cases().iter().any(|case| is_stress(case) && case.profile == Profile::Ci)
 }
 
 /// Plants the mutants of models, each judged by the model's own check.
@@ -408,10 +381,6 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
             let name = if shown == Shown::Each { String::new() } else { format!("{}: ", result.link.name()) };
             let _ = write!(line, "  {style}{name}{text:CELL$}{style:#}");
         }
-        if let Some(stress) = results.iter().find_map(|result| result.stress.as_ref()) {
-            let (style, text) = stress_cell(stress);
-            let _ = write!(line, "  {style}{text:CELL$}{style:#}");
-        }
         session.out.line(line.trim_end());
     }
     let code = results.iter().map(code_of).reduce(exit::worse).unwrap_or(exit::OK);
@@ -446,15 +415,6 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
         (MutantVerdict::Incomplete, _) => (DOUBT, "incomplete".to_owned()),
         (MutantVerdict::Survived, false) => (BAD, "SURVIVED".to_owned()),
         (MutantVerdict::Killed | MutantVerdict::WrongEvidence, _) => (BAD, format!("UNEXPECTED {by}")),
-    }
-}
-
-/// Returns the style and text of the stress tests' result for a mutant; neither outcome is a failure.
-fn stress_cell(stress: &StressResult) -> (anstyle::Style, String) {
-    let time = duration(stress.seconds);
-    match stress.case {
-        Some(case) => (GOOD, format!("the case {case}, {time}")),
-        None => (FAINT, format!("not caught, {time}")),
     }
 }
 

@@ -7,7 +7,7 @@ pub use proofmark_engine::internal::explanation::{explanation, reason_and_state}
 pub use proofmark_engine::internal::verdict::boundary_reservation;
 
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_conform::interleave::CaseResult;
+use proofmark_conform::interleave::{CaseResult, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_engine::internal::verdict as sentences;
@@ -129,12 +129,13 @@ pub fn judged(link: Link, number: u64) -> String {
 pub fn interleavings(case: &CaseResult) -> String {
     let number = plural(case.interleavings as usize, "interleaving", "interleavings");
     let threads = plural(case.threads, "thread", "threads");
-    let how = match (case.explorer, case.preemptions) {
-        ("loom", _) if case.verdict != ConformVerdict::Ok => "so far".to_owned(),
-        ("loom", None) => "all".to_owned(),
-        ("loom", Some(bound)) => format!("all with at most {}", plural(bound, "preemption", "preemptions")),
-        ("shuttle", _) => "random".to_owned(),
-        (_, _) => "on real threads".to_owned(),
+    let how = match case.explorer {
+        Explorer::Loom { .. } if case.verdict != ConformVerdict::Ok => "so far".to_owned(),
+        Explorer::Loom { preemptions: None } => "all".to_owned(),
+        Explorer::Loom { preemptions: Some(bound) } => {
+            format!("all with at most {}", plural(bound, "preemption", "preemptions"))
+        }
+        Explorer::Shuttle { .. } => "random".to_owned(),
     };
     format!("{number} of {threads}, {how}")
 }

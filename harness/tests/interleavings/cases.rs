@@ -46,7 +46,6 @@ impl Interleavings for Cases {
             Case { recorded: Some(PAIRS), ..pair.clone() },
             case("waiter", "One waits until the other has pressed.", 2, Explorer::Loom { preemptions: None }),
             case("crowd", "Many press at once.", 5, Explorer::Shuttle { schedules: 100 }),
-            case("pressed", "Real threads press.", 2, Explorer::Stress { repetitions: 20 }),
             Case { name: "deep", profile: Profile::Deep, ..pair },
         ]
     }
@@ -54,7 +53,7 @@ impl Interleavings for Cases {
     /// None, or those that a test names.
     fn functions(&self) -> Vec<&'static str> {
         let named = std::env::var("LAMP_FUNCTIONS").unwrap_or_default();
-        ["press", "stress", "unscrew"].into_iter().filter(|function| named.split(' ').any(|n| n == *function)).collect()
+        ["press", "unscrew"].into_iter().filter(|function| named.split(' ').any(|n| n == *function)).collect()
     }
 
     fn first(&self, mutant: &str) -> &'static [&'static str] {
@@ -72,7 +71,6 @@ impl Interleavings for Cases {
             // This scheduler refuses a case without threads, in words that proofmark does not know.
             "crowd" if bug == Some(Bug::StopsShuttle) => shuttle::check_pct(move || count.interleaving(), 2, 1),
             "crowd" => shuttle::check_random_with_seed(move || crowd(bug, &count), 7, 100),
-            "pressed" => (0..20).for_each(|_| pressed(bug, &count)),
             _ => loom_of(Some(2)).check(move || pair(bug, &count)),
         }
         Ok(())
@@ -209,12 +207,4 @@ fn crowd(bug: Option<Bug>, count: &Counter) {
         other.join().unwrap();
     }
     count.history(&*locks[0].lock().unwrap());
-}
-
-fn pressed(bug: Option<Bug>, count: &Counter) {
-    count.interleaving();
-    count.called("stress");
-    let other = thread::spawn(move || misbehave(if bug == Some(Bug::Asserts) { bug } else { None }));
-    other.join().unwrap();
-    count.history(&());
 }

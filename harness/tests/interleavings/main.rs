@@ -93,13 +93,12 @@ fn sound_code_conforms(directory: &Path) {
     };
     let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings"]);
     let sound = json!({
-        "system": "lamp", "link": "L6", "mutant": null, "verdict": "ok", "runs": 4, "steps": 134,
+        "system": "lamp", "link": "L6", "mutant": null, "verdict": "ok", "runs": 3, "steps": 114,
         "witnessed": {}, "unwitnessed": [], "divergence": null,
         "cases": [
             case("pair", "loom", 2, Some(2), [6, 2]),
             case("waiter", "loom", 2, None, [8, 0]),
             case("crowd", "shuttle", 5, None, [100, 1]),
-            case("pressed", "stress", 2, None, [20, 1]),
         ],
         "limits": [
             "loom: 1 of 2 cases with at most 2 preemptions per interleaving",
@@ -110,22 +109,21 @@ fn sound_code_conforms(directory: &Path) {
     assert_eq!((code, found.into_iter().map(timeless).collect()), (0, vec![sound]));
 
     let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]);
-    assert_eq!((code, &found[0]["verdict"], &found[0]["steps"]), (0, &json!("ok"), &json!(134)));
+    assert_eq!((code, &found[0]["verdict"], &found[0]["steps"]), (0, &json!("ok"), &json!(114)));
 }
 
-/// The check of interleavings is vacuous while no case of loom or shuttle calls a public function, and names it. A
-/// stress case does not count.
+/// The check of interleavings is vacuous while no case calls a public function, and names it.
 fn a_function_without_a_case_is_named(directory: &Path) {
     let conform = |arguments: &[&str]| {
-        let output = program(directory, arguments).env("LAMP_FUNCTIONS", "press stress unscrew").output().unwrap();
+        let output = program(directory, arguments).env("LAMP_FUNCTIONS", "press unscrew").output().unwrap();
         (output.status.code(), String::from_utf8(output.stdout).unwrap())
     };
     let (code, out) = conform(&["conform", "lamp", "--link", "interleavings", "--format", "json"]);
     let found: Value = serde_json::from_str(&out).unwrap();
     assert_eq!((code, &found["verdict"]), (Some(21), &json!("vacuous")), "{found}");
-    assert_eq!(found["unwitnessed"], json!(["stress", "unscrew"]));
+    assert_eq!(found["unwitnessed"], json!(["unscrew"]));
     let (_, out) = conform(&["conform", "lamp", "--link", "interleavings"]);
-    assert!(out.contains("without a case: stress, unscrew"), "{out}");
+    assert!(out.contains("without a case: unscrew"), "{out}");
     // A bug is looked for all the same.
     assert_eq!(conform(&["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]).0, Some(0));
 }
@@ -203,19 +201,17 @@ fn the_matrix_has_a_column(directory: &Path) {
             _ => ("killed", true),
         };
         assert_eq!((line["verdict"].as_str(), line["foreseen"].as_bool()), (Some(verdict), Some(foreseen)), "{line}");
-        // Only an assertion needs no other order than the machine's.
-        let by_stress = matches!(name, "asserts" | "wrongly-foreseen").then_some("pressed");
-        assert_eq!(line["stress"]["case"].as_str(), by_stress, "{line}");
     }
     let first = json!({
         "target": "lamp", "mutant": "forgets-to-wake", "link": "L6", "property": NO_DEADLOCK, "lesson": "threads meet",
         "bound": "the case waiter", "verdict": "killed", "foreseen": true, "by": NO_DEADLOCK, "events": null,
-        "interleavings": 1, "stress": { "by": null, "case": null },
+        "interleavings": 1,
     });
     assert_eq!(by_cases[2], first);
 
     let (_, out, _) = as_text.join().unwrap();
-    assert!(out.contains("stress tests alone catch 1 of 9 mutants killed by interleavings"), "{out}");
+    let row = out.lines().find(|line| line.contains("forgets-to-wake"));
+    assert!(row.is_some_and(|row| row.contains("the case waiter, interleaving 1, ")), "{out}");
 }
 
 fn a_child_is_refused_what_is_not_there(directory: &Path) {

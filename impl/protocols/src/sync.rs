@@ -1,7 +1,7 @@
 //! Threads, locks and atomics: the only file that knows the standard library's from loom's and shuttle's.
 //!
-//! The packages `impl/loom`, `impl/shuttle` and `impl/stress` include the sources that use this, and this, with the private cfg
-//! `threads` set. There, time is an event: what would time out does so when a case says so.
+//! The packages `impl/loom` and `impl/shuttle` compile this file and the lock table with the private cfg `threads`
+//! set. There, time is an event: what would time out does so when a case says so.
 
 pub(crate) use std::sync::atomic::Ordering;
 pub(crate) use threads::{
@@ -156,8 +156,6 @@ mod threads {
     use loom as explorer;
     #[cfg(threads = "shuttle")]
     use shuttle as explorer;
-    #[cfg(threads = "stress")]
-    use std as explorer;
 
     pub(crate) use explorer::sync::MutexGuard;
     pub(crate) use explorer::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64};
@@ -211,11 +209,11 @@ mod threads {
     }
 
     /// A handle that parks and unparks a thread.
-    #[cfg(not(threads = "loom"))]
+    #[cfg(threads = "shuttle")]
     #[derive(Clone, Debug)]
     pub(crate) struct Parker(explorer::thread::Thread);
 
-    #[cfg(not(threads = "loom"))]
+    #[cfg(threads = "shuttle")]
     impl Parker {
         pub(crate) fn of_this_thread() -> Self {
             Self(explorer::thread::current())

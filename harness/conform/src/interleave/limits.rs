@@ -1,6 +1,6 @@
 //! Executions that the explorers leave out.
 
-use super::CaseResult;
+use super::{CaseResult, Explorer};
 use proofmark_check::text::plural;
 
 /// Returns the limits of the explorers that ran these cases, one sentence each: the check of interleavings misses a bug
@@ -9,9 +9,10 @@ use proofmark_check::text::plural;
 /// Sources: the section *Unsupported features* in the README of loom 0.7, and the documentation of `sync::atomic` of
 /// shuttle 0.9.
 pub fn limits<'a>(cases: impl IntoIterator<Item = &'a CaseResult>) -> Vec<String> {
-    let (loom, others): (Vec<_>, Vec<_>) = cases.into_iter().partition(|case| case.explorer == "loom");
+    let (loom, shuttle): (Vec<_>, Vec<_>) =
+        cases.into_iter().partition(|case| matches!(case.explorer, Explorer::Loom { .. }));
     let mut limits = Vec::new();
-    let bounds: Vec<_> = loom.iter().filter_map(|case| case.preemptions).collect();
+    let bounds: Vec<_> = loom.iter().filter_map(|case| case.explorer.preemptions()).collect();
     if let (Some(&least), Some(&most)) = (bounds.iter().min(), bounds.iter().max()) {
         let range = if least == most { String::new() } else { format!("{least} to ") };
         let (bounded, cases) = (bounds.len(), plural(loom.len(), "case", "cases"));
@@ -21,7 +22,7 @@ pub fn limits<'a>(cases: impl IntoIterator<Item = &'a CaseResult>) -> Vec<String
     if !loom.is_empty() {
         limits.push("loom: no load buffering (a load that returns a value stored later)".to_owned());
     }
-    if others.iter().any(|case| case.explorer == "shuttle") {
+    if !shuttle.is_empty() {
         limits.push("shuttle: random interleavings, every atomic access sequentially consistent".to_owned());
     }
     limits
@@ -32,12 +33,11 @@ mod tests {
     use super::*;
     use crate::outcome::ConformVerdict;
 
-    fn case(explorer: &'static str, preemptions: Option<usize>) -> CaseResult {
+    fn case(explorer: Explorer) -> CaseResult {
         CaseResult {
             case: "pair",
             explorer,
             threads: 2,
-            preemptions,
             interleavings: 9,
             recorded: None,
             histories: 2,
@@ -50,17 +50,17 @@ mod tests {
 
     #[test]
     fn only_explorers_that_ran_have_limits() {
-        assert_eq!(limits(&[case("stress", None)]), Vec::<String>::new());
-        assert_eq!(limits(&[case("shuttle", None)]).len(), 1);
-        assert_eq!(limits(&[case("loom", None)]).len(), 1);
+        assert_eq!(limits(&[]), Vec::<String>::new());
+        assert_eq!(limits(&[case(Explorer::Shuttle { schedules: 9 })]).len(), 1);
+        assert_eq!(limits(&[case(Explorer::Loom { preemptions: None })]).len(), 1);
     }
 
     #[test]
     fn bounds_on_preemptions_are_told() {
-        let [of_three, of_two] = [Some(3), Some(2)].map(|bound| case("loom", bound));
+        let [of_three, of_two] = [Some(3), Some(2)].map(|preemptions| case(Explorer::Loom { preemptions }));
         let first = |cases: &[CaseResult]| limits(cases).remove(0);
         let told = "loom: 2 of 3 cases with at most 2 to 3 preemptions per interleaving";
-        assert_eq!(first(&[of_three.clone(), of_two, case("loom", None)]), told);
+        assert_eq!(first(&[of_three.clone(), of_two, case(Explorer::Loom { preemptions: None })]), told);
         assert_eq!(first(&[of_three]), "loom: 1 of 1 case with at most 3 preemptions per interleaving");
     }
 }

@@ -1,14 +1,16 @@
 //! The parent process: runs cases as child processes, and collects their results.
+//!
+//! The results do not depend on the number of threads, or on which child ends first.
 
 use super::child::{ChildReport, End};
-use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT, NO_DEADLOCK};
+use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT};
 use crate::links::in_order;
 use crate::outcome::ConformVerdict;
 use proofmark_base::process::{Output, Termination, describe_exit, is_killed};
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
@@ -26,12 +28,11 @@ pub struct Runner {
 pub struct CaseResult {
     /// Its name.
     pub case: &'static str,
-    /// Name of the explorer: `loom`, `shuttle` or `stress`.
-    pub explorer: &'static str,
+    /// The explorer. JSON has its name, and its bound on preemptions as the field `preemptions`.
+    #[serde(flatten, serialize_with = "name_and_preemptions")]
+    pub explorer: Explorer,
     /// Number of threads.
     pub threads: usize,
-    /// Bound on preemptions; absent if there is none.
-    pub preemptions: Option<usize>,
     /// Number of interleavings, including a failing one; 0 if the process died without a report.
     pub interleavings: u64,
     /// Recorded number of interleavings; absent if a bug is planted.
@@ -61,7 +62,7 @@ impl CaseResult {
 pub struct CaseResults {
     /// The results, in the order of the cases.
     pub results: Vec<CaseResult>,
-    /// The public functions that were called by cases under loom or shuttle.
+    /// The public functions that were called by the cases.
     pub called: BTreeSet<String>,
 }
 
@@ -104,8 +105,8 @@ impl Runner {
         Self { program }
     }
 
-    /// Runs cases of a system, several at a time but for stress cases, which are run alone and behind the others. With
-    /// a bug planted, the first that finds something is the last; cases that the user stopped are left out.
+    /// Runs cases of a system, several at a time. With a planted bug, the results end with the first case that fails.
+    /// Cases that the user stopped are left out.
     ///
     /// # Errors
     /// If no child can be started.
@@ -147,32 +148,18 @@ impl Runner {
             result.transpose()
         };
 
-        // Cases with real threads run last, one at a time.
         let mut results: Vec<_> = cases.iter().map(|_| None).collect();
-        let mut parallel = Vec::new();
-        let mut serial = Vec::new();
+        let mut jobs: Vec<Box<dyn FnOnce() + Send>> = Vec::new();
         for (at, (case, result)) in cases.iter().zip(&mut results).enumerate() {
-            let job: Box<dyn FnOnce() + Send> = Box::new(move || *result = run(at, case));
-            if matches!(case.explorer, Explorer::Stress { .. }) {
-                serial.push(job);
-            } else {
-                parallel.push(job);
-            }
+            jobs.push(Box::new(move || *result = run(at, case)));
         }
-        in_order(parallel);
-        for job in serial {
-            job();
-        }
+        in_order(jobs);
 
         results.truncate(first.into_inner().saturating_add(1));
         let mut found = CaseResults::default();
-        for (case, result) in cases.iter().zip(results) {
-            let Some(result) = result else { continue };
+        for result in results.into_iter().flatten() {
             let (result, called) = result?;
-            // Real threads are no evidence that the code is sound.
-            if !matches!(case.explorer, Explorer::Stress { .. }) {
-                found.called.extend(called);
-            }
+            found.called.extend(called);
             found.results.push(result);
         }
         Ok(found)
@@ -195,12 +182,10 @@ impl Runner {
             (Some(report), _) => verdict_of_report(case, report),
             (None, Termination::Exited(status)) => verdict_of_exit(status, &err),
         };
-        let preemptions = if let Explorer::Loom { preemptions } = case.explorer { preemptions } else { None };
         let result = CaseResult {
             case: case.name,
-            explorer: case.explorer.name(),
+            explorer: case.explorer,
             threads: case.threads,
-            preemptions,
             interleavings: report.as_ref().map_or(0, |report| report.interleavings),
             recorded: case.recorded.filter(|_| mutant.is_none()),
             histories: report.as_ref().map_or(0, |report| report.histories),
@@ -261,6 +246,10 @@ impl Runner {
     }
 }
 
+fn name_and_preemptions<S: Serializer>(explorer: &Explorer, serializer: S) -> Result<S::Ok, S::Error> {
+    serde_json::json!({ "explorer": explorer.name(), "preemptions": explorer.preemptions() }).serialize(serializer)
+}
+
 /// Extracts the selected history from a child's report.
 fn recorded_history(name: &str, report: ChildReport, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
     let ChildReport { history, histories: met, end, .. } = report;
@@ -295,11 +284,7 @@ type Verdict = (ConformVerdict, Option<String>, Option<String>);
 fn verdict_of_report(case: &Case, report: &ChildReport) -> Verdict {
     match &report.end {
         End::Limit(why) => (ConformVerdict::Incomplete, None, Some(why.clone())),
-        End::Wrong { evidence, why } => {
-            let verdict =
-                if is_stress_timeout(case, evidence) { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
-            (verdict, Some(evidence.clone()), Some(why.clone()))
-        }
+        End::Wrong { evidence, why } => (ConformVerdict::Diverged, Some(evidence.clone()), Some(why.clone())),
         End::Explored if report.interleavings == 0 => vacuous("no interleaving was run"),
         End::Explored
             if report.interleavings == 1 && case.threads > 1 && matches!(case.explorer, Explorer::Loom { .. }) =>
@@ -314,16 +299,9 @@ fn vacuous(why: &str) -> Verdict {
     (ConformVerdict::Vacuous, None, Some(why.to_owned()))
 }
 
-/// Returns whether the evidence is a timeout of a stress test. That may be a deadlock or a slow machine, so it counts
-/// as evidence but not as a divergence.
-fn is_stress_timeout(case: &Case, evidence: &str) -> bool {
-    evidence == NO_DEADLOCK && matches!(case.explorer, Explorer::Stress { .. })
-}
-
 fn verdict_of_timeout(case: &Case) -> Verdict {
-    let evidence = is_stress_timeout(case, NO_DEADLOCK).then(|| NO_DEADLOCK.to_owned());
     let why = format!("the time limit of {} was reached", humantime::format_duration(case.limit));
-    (ConformVerdict::Incomplete, evidence, Some(why))
+    (ConformVerdict::Incomplete, None, Some(why))
 }
 
 /// Returns the verdict on a child that ended without a report.
@@ -352,6 +330,7 @@ const REPORT_PREFIX: &str = "{\"case\":";
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::interleave::NO_DEADLOCK;
 
     /// Returns the result for a case that has seen two histories and ends in this way.
     fn said(end: End, history: Option<u8>, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {

@@ -69,8 +69,8 @@ export interface SystemRow {
   links: string[];
   /** The bugs that can be planted in its code. */
   mutants: { name: string; bound: string; lesson: string }[];
-  /** What threads do with its concurrent code; empty where it has none. `stress` are real threads. */
-  cases: { name: string; about: string; explorer: "loom" | "shuttle" | "stress"; threads: number }[];
+  /** What threads do with its concurrent code; empty where it has none. */
+  cases: { name: string; about: string; explorer: "loom" | "shuttle"; threads: number }[];
 }
 
 /** `POST /api/v1/cases`: a model at a bound, perhaps with changed constants or a bug planted. */

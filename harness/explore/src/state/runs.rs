@@ -7,7 +7,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use proofmark_check::text::changes;
 use proofmark_conform::alignment::AlignmentVerdict;
 use proofmark_conform::external_trace::{Source, TraceOptions};
-use proofmark_conform::interleave::{Explorer, HistoryError, HistorySelector};
+use proofmark_conform::interleave::{HistoryError, HistorySelector};
 use proofmark_conform::links::Plan;
 use proofmark_input as input;
 use proofmark_registry::internal::driver;
@@ -114,14 +114,8 @@ impl ExplorerState {
         let Some(runner) = &self.runner else {
             return Err(RequestError::wrong("this explorer cannot run cases: they need the program's command line"));
         };
-        let is_stress = matches!(known.explorer, Explorer::Stress { .. });
         let wanted = match history {
             Some(0) => return Err(RequestError::wrong("histories are numbered from 1")),
-            Some(_) if is_stress => {
-                return Err(RequestError::wrong(
-                    "histories of real threads are not reproducible, so they have no numbers",
-                ));
-            }
             history => history.map_or(HistorySelector::Wrong, HistorySelector::Number),
         };
         let is_cancelled = || cancelled.load(Ordering::Relaxed);
@@ -148,7 +142,6 @@ impl ExplorerState {
             (verdict, ..) => verdict,
         };
         let which = match recorded.number {
-            _ if is_stress => ", one run on real threads".to_owned(),
             Some(number) => format!(", history {number}"),
             None => ", up to the failure".to_owned(),
         };
@@ -160,7 +153,7 @@ impl ExplorerState {
             words.join(" ")
         });
         let shown = RunView::new(entry.name, entry.links.model(), title, command, aligned);
-        let history = (!is_stress).then_some(HistoryView { number: recorded.number, met: recorded.met });
+        let history = Some(HistoryView { number: recorded.number, met: recorded.met });
         Ok(RunView { history, ..shown })
     }
 }

@@ -123,7 +123,7 @@ pub struct RunCaseView {
     pub name: &'static str,
     /// Description of the case.
     pub about: &'static str,
-    /// Name of the explorer: `loom`, `shuttle` or `stress`.
+    /// Name of the explorer: `loom` or `shuttle`.
     pub explorer: &'static str,
     /// Number of threads.
     pub threads: usize,

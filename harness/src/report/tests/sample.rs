@@ -5,11 +5,11 @@ use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, KeptCounterexample, PropertyVerdict, Verdict};
 use proofmark_check::{Comparison, Counterexample, Step, Traversal};
 use proofmark_conform::history::{Drawing, History, Linearizability, Obstacle, Stuck};
-use proofmark_conform::interleave::CaseResult;
+use proofmark_conform::interleave::{CaseResult, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
-use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
+use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::{Counts, Value};
 use std::collections::BTreeMap;
 
@@ -356,7 +356,6 @@ fn mutant(name: &str, verdict: MutantVerdict, by: Option<&str>, lesson: &str) ->
         events: None,
         seeds: Vec::new(),
         interleavings: None,
-        stress: None,
         seconds: 0.002,
     }
 }
@@ -429,9 +428,8 @@ fn of_cases(cases: Vec<CaseResult>) -> Conformance {
 fn two_waiters() -> CaseResult {
     CaseResult {
         case: "two-waiters",
-        explorer: "loom",
+        explorer: Explorer::Loom { preemptions: Some(2) },
         threads: 3,
-        preemptions: Some(2),
         interleavings: 12_204,
         recorded: Some(12_204),
         histories: 31,
@@ -445,9 +443,8 @@ fn two_waiters() -> CaseResult {
 fn crowd() -> CaseResult {
     CaseResult {
         case: "crowd",
-        explorer: "shuttle",
+        explorer: Explorer::Shuttle { schedules: 2_000 },
         threads: 8,
-        preemptions: None,
         interleavings: 2_000,
         recorded: None,
         histories: 411,
@@ -460,14 +457,13 @@ fn crowd() -> CaseResult {
 fn straying_cases() -> Vec<CaseResult> {
     let cut = CaseResult {
         case: "upgrade",
-        preemptions: None,
+        explorer: Explorer::Loom { preemptions: None },
         verdict: ConformVerdict::Incomplete,
         why: Some("it had not ended after 3m".into()),
         ..two_waiters()
     };
     let sleeps = CaseResult {
         case: "cancel",
-        explorer: "stress",
         interleavings: 17,
         histories: 2,
         verdict: ConformVerdict::Diverged,
@@ -610,7 +606,6 @@ fn mutants_of_code() -> Vec<MutantResult> {
             bound: "the case two-waiters".into(),
             events: None,
             interleavings: Some(311),
-            stress: Some(StressResult { by: None, case: None, seconds: 2.0 }),
             ..kill("forgets-to-wake", Link::Interleavings, "no thread blocks for ever")
         },
         // A link may report a wrong guard without having to.

@@ -4,7 +4,7 @@ use super::{Mark, worst};
 use crate::report::files::MutantKey;
 use crate::report::{Report, format, is_in_guard};
 use proofmark_conform::links::Link;
-use proofmark_registry::mutants::{MutantResult, MutantVerdict, StressResult};
+use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use std::collections::BTreeSet;
 
 /// Results for the mutants of one system's code, or for wrong guards of its model.
@@ -26,8 +26,6 @@ pub(crate) struct ColumnView {
     pub(crate) killed: String,
     /// Number that no other link killed; empty if the others have not all judged these.
     pub(crate) alone: String,
-    /// Number that stress tests alone catch; empty if there are none.
-    pub(crate) stress: String,
 }
 
 /// One mutant.
@@ -119,7 +117,6 @@ impl ColumnView {
                 0 => "none by this link alone".to_owned(),
                 alone => format!("{alone} by this link alone"),
             },
-            stress: by_stress(of_link().filter(killed).filter_map(|result| result.stress.as_ref())),
         }
     }
 }
@@ -156,10 +153,6 @@ impl CellView {
         }));
         details.push(seeds(&result.seeds));
         details.push(format::duration(result.seconds));
-        details.extend(result.stress.as_ref().map(|stress| match stress.case {
-            Some(case) => format!("stress tests alone: caught by the case {case}"),
-            None => "stress tests alone: not caught".to_owned(),
-        }));
         details.retain(|detail| !detail.is_empty());
         Self { link: link.name(), mark: outcome(result), details, key: Some(MutantKey::of(result)), file: None }
     }
@@ -227,12 +220,6 @@ fn evidence(result: &MutantResult) -> String {
         (_, Some(by), must) => format!("“{by}” instead of “{must}”"),
         (_, None, must) => format!("expected “{must}”"),
     }
-}
-
-fn by_stress<'a>(stressed: impl Iterator<Item = &'a StressResult>) -> String {
-    let noticed: Vec<_> = stressed.map(|stress| stress.by.is_some()).collect();
-    let by_stress = noticed.iter().filter(|noticed| **noticed).count();
-    if noticed.is_empty() { String::new() } else { format!("stress tests alone: {by_stress} of {}", noticed.len()) }
 }
 
 /// Returns the number of seeds up to the first kill.

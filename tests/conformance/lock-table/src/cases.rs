@@ -1,5 +1,5 @@
-//! The interleavings of the lock table. Its test cases run under loom, under shuttle and on real threads, and the model
-//! must explain each history.
+//! The interleavings of the lock table. Its test cases run under loom or shuttle, and the model must explain each
+//! history.
 
 use super::history::{Answer, Moment, Operation, calls, describe_calls, describe_events, other_responses};
 use super::mutants::MUTANTS;
@@ -11,7 +11,6 @@ use proofmark_model_lock_table::{LockTable, MOST_OWNERS, Mode, Policy};
 use proofmark_protocols::locks::table::Bug;
 use proofmark_vocabulary::Profile;
 use serde::Deserialize;
-use std::sync::LazyLock;
 use std::time::Duration;
 
 /// The test cases, each with the tools that explore it.
@@ -205,7 +204,6 @@ macro_rules! package {
 
 package!(loom: proofmark_loom);
 package!(shuttle: proofmark_shuttle);
-package!(stress: proofmark_stress);
 
 /// Fails the case if the model does not explain its history. A case with more threads than the model has owners is only
 /// checked for linearizability.
@@ -262,17 +260,7 @@ impl Interleavings for Cases {
             limit: Duration::from_mins(3),
         });
 
-        let stress = STRESSED.iter().map(|(name, case)| Case {
-            name,
-            about: case.about,
-            threads: case.threads,
-            explorer: Explorer::Stress { repetitions: REPETITIONS },
-            profile: Profile::Ci,
-            recorded: None,
-            limit: Duration::from_secs(20),
-        });
-
-        loom.chain(crowds).chain(stress).collect()
+        loom.chain(crowds).collect()
     }
 
     /// Returns the functions that threads can call on a shared table. The list is read from the table's sources.
@@ -299,9 +287,6 @@ impl Interleavings for Cases {
         {
             let (before, after) = loom::hooks(case, count);
             proofmark_loom::explore(case, explored.preemptions, loom::planted(bug), before, after);
-        } else if let Some(&(_, case)) = STRESSED.iter().find(|(other, _)| *other == name) {
-            let (before, after) = stress::hooks(case, count);
-            proofmark_stress::explore(case, REPETITIONS, stress::planted(bug), before, after);
         } else if let Some(case) = shuttle::cases().find(|case| case.name == name) {
             let (before, after) = shuttle::hooks(case, count);
             proofmark_shuttle::explore(case, SCHEDULES, shuttle::planted(bug), before, after);
@@ -337,8 +322,7 @@ impl Interleavings for Cases {
 /// Returns the number of threads of a case, and the model that judges it.
 fn threads_and_model(name: &str) -> Option<(usize, LockTable)> {
     let of_loom = loom_cases().find(|(other, ..)| *other == name).map(|(_, explored, _)| explored.case);
-    let of_stress = || STRESSED.iter().find(|(other, _)| *other == name).map(|(_, case)| case.name);
-    let case = of_loom.or_else(of_stress).unwrap_or(name);
+    let case = of_loom.unwrap_or(name);
     shuttle::cases().find(|other| other.name == case).map(|case| (case.threads, shuttle::model(case)))
 }
 
@@ -348,32 +332,32 @@ const FIRST_CASES: &[(&str, &[&str])] = &[
     ("dead-waiter-hides-queue", &["cycle-behind-leaver"]),
     ("compares-with-first-holder", &["crowd-of-three-keys", "crowd"]),
     ("joiner-keeps-generation", &["crowd-of-three-keys", "crowd"]),
-    ("leave-forgets-holding", &["two-upgrades", "two-upgrades-stress"]),
+    ("leave-forgets-holding", &["two-upgrades"]),
     ("upgrade-queues-last", &["upgrade-against-writer"]),
     ("serves-one", &["cancel-against-grant"]),
     ("rwlock-writer-handoff-starves-readers", &["cancel-against-grant"]),
-    ("downgrade-serves-nobody", &["downgrade", "downgrade-stress"]),
-    ("leave-serves-nobody", &["cancelled-head", "cancelled-head-stress"]),
+    ("downgrade-serves-nobody", &["downgrade"]),
+    ("leave-serves-nobody", &["cancelled-head"]),
     ("upgrade-ignores-holders", &["two-upgrades", "upgrade-waits"]),
-    ("rwlock-upgrade-not-atomic", &["upgrade-against-writer", "upgrade-against-writer-stress"]),
-    ("rwlock-upgradable-deadlock", &["circle-through-a-queue", "circle-through-a-queue-stress"]),
-    ("oldest-is-victim", &["opposite-orders", "opposite-orders-stress"]),
-    ("conversion-keeps-sequencer", &["upgrade-waits", "upgrade-waits-stress"]),
-    ("young-waits", &["wait-die", "wait-die-stress"]),
-    ("wound-is-ignored", &["wound-wait", "wound-against-grant", "wound-wait-stress"]),
-    ("notify-permit-lost-on-drop", &["cancel-against-grant", "cancel-against-grant-stress"]),
-    ("waitqueue-stale-waker", &["timeout-against-grant", "timeout-against-grant-stress"]),
+    ("rwlock-upgrade-not-atomic", &["upgrade-against-writer"]),
+    ("rwlock-upgradable-deadlock", &["circle-through-a-queue"]),
+    ("oldest-is-victim", &["opposite-orders"]),
+    ("conversion-keeps-sequencer", &["upgrade-waits"]),
+    ("young-waits", &["wait-die"]),
+    ("wound-is-ignored", &["wound-wait", "wound-against-grant"]),
+    ("notify-permit-lost-on-drop", &["cancel-against-grant"]),
+    ("waitqueue-stale-waker", &["timeout-against-grant"]),
     ("grant-ignores-fate", &["cancel-against-grant", "timeout-against-grant"]),
-    ("keeps-first-waker", &["waker-replaced", "waker-replaced-stress"]),
-    ("condvar-notify-without-mutex", &["waker-replaced", "waker-replaced-stress"]),
-    ("searches-before-waiting", &["opposite-orders", "opposite-orders-stress"]),
-    ("believes-first-look", &["cancelled-upgrade", "cancelled-upgrade-stress"]),
-    ("unordered-keys", &["keys-in-order", "keys-in-order-stress"]),
+    ("keeps-first-waker", &["waker-replaced"]),
+    ("condvar-notify-without-mutex", &["waker-replaced"]),
+    ("searches-before-waiting", &["opposite-orders"]),
+    ("believes-first-look", &["cancelled-upgrade"]),
+    ("unordered-keys", &["keys-in-order"]),
     ("all-heeds-first-mode", &["key-in-two-modes"]),
     ("try-upgrade-keeps-guard", &["try-upgrade"]),
     ("tried-upgrade-stays-queued", &["try-upgrade"]),
     ("shared-anonymous-name", &["without-owner"]),
-    ("relaxed-withdrawal", &["timeout-against-grant", "timeout-against-grant-stress"]),
+    ("relaxed-withdrawal", &["timeout-against-grant"]),
     ("unbounded-overtaking", &["time-is-up"]),
     ("overtakes-upgrader", &["upgrader-stays-first"]),
     ("removes-awaited-entry", &["overtake-thread"]),
@@ -387,8 +371,3 @@ const FIRST_CASES: &[(&str, &[&str])] = &[
 
 /// Number of random interleavings of each case with many threads.
 const SCHEDULES: u64 = 100;
-/// Number of runs of each case on real threads.
-const REPETITIONS: u64 = 300;
-/// All cases, under the names with which they run on real threads.
-static STRESSED: LazyLock<Vec<(String, &'static proofmark_stress::cases::Case)>> =
-    LazyLock::new(|| stress::cases().map(|case| (format!("{}-stress", case.name), case)).collect());

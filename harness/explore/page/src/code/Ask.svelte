@@ -19,7 +19,6 @@
   const EXPLORERS = {
     loom: "interleavings: loom",
     shuttle: "interleavings: shuttle",
-    stress: "interleavings: real threads",
   };
 
   // svelte-ignore state_referenced_locally

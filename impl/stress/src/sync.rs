@@ -1,1 +1,0 @@
-../../protocols/src/sync.rs
