@@ -221,7 +221,7 @@ Where: the case cancel
 Property:
   No thread blocks for ever
 Counterexample:
-  Interleaving 17, by stress
+  Interleaving 17, by shuttle
     deadlock; threads = [(Id(0), Blocked(Location(None))), (Id(1), Terminated)]
 Reproduce: proofmark conform lock-table --link interleavings
 </failure>
