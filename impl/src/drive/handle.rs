@@ -73,6 +73,18 @@ pub enum Refusal {
     Denied(String),
 }
 
+impl Refusal {
+    fn too_large(bytes: usize) -> Self {
+        Self::Invalid(format!("{TOO_LARGE} {bytes} bytes; the limit is {COMMAND_BYTES}"))
+    }
+
+    /// Returns whether the command was refused because it has more than [`COMMAND_BYTES`].
+    pub fn is_too_large(&self) -> bool {
+        // The protocol has no variant for this refusal, and released clients could not decode a new one.
+        matches!(self, Self::Invalid(problem) if problem.starts_with(TOO_LARGE))
+    }
+}
+
 /// The node's ends of the queues.
 pub(super) struct Inbox<S: Service> {
     pub(super) calls: mpsc::UnboundedReceiver<Call<S>>,
@@ -220,12 +232,14 @@ impl Room {
 pub(super) fn command_bytes(command: &impl Serialize) -> Result<usize, Refusal> {
     match size(command) as usize {
         bytes @ ..=COMMAND_BYTES => Ok(bytes),
-        bytes => Err(Refusal::Invalid(format!("the request has {bytes} bytes; the limit is {COMMAND_BYTES}"))),
+        bytes => Err(Refusal::too_large(bytes)),
     }
 }
 
 /// The size of the largest command: 1.5 MiB.
 pub const COMMAND_BYTES: usize = 3 << 19;
+/// The first words of the refusal of a larger command. They are part of the protocol.
+const TOO_LARGE: &str = "the request has";
 /// The bytes that a call counts besides its command, mostly for the answer.
 const CALL_BYTES: usize = 8 << 10;
 const NODE_ANSWER_BYTES: u64 = 128 << 20;
