@@ -1,7 +1,8 @@
 //! Reports of a run: an HTML page, `JUnit` XML, and annotations and a job summary for GitHub.
 //!
 //! Each format is a pure function of a [`Report`], so the same run gives the same bytes. The command line reads the
-//! clock, the environment and the machine.
+//! clock, the environment and the machine. A report takes its facts from typed fields, and not from the words that the
+//! results have for people.
 
 mod driver;
 mod files;
@@ -50,6 +51,8 @@ pub struct Report {
     pub files: Files,
     /// The name of each system's model, by the name of the system. One page shows both.
     pub models: BTreeMap<String, String>,
+    /// The suite of each result of a service, by the name in that result, such as `kv.simulator on paxos`.
+    pub suites: BTreeMap<String, String>,
     /// The details of each driver that ran, by its name.
     pub drivers: BTreeMap<String, DriverDetails>,
     /// The text about the gaps that a link has left open, by the name of its system or model, and the link.
@@ -75,8 +78,10 @@ pub struct Run {
     pub seconds: f64,
     /// Machine on which it ran.
     pub machine: Machine,
-    /// Options of every check that a judgement does not contain, such as `--max-states 1000`. The commands in the
-    /// report repeat them.
+    /// Options that select properties, such as `--property agreement`. The commands in the report repeat them.
+    pub selection: Vec<String>,
+    /// Other options of every check that a judgement does not contain, such as `--max-states 1000`. The commands repeat
+    /// them too.
     pub options: Vec<String>,
     /// Work that was not done, as a clause such as `2 of 9 bounds were not checked`; `None` if the run was completed.
     pub undone: Option<String>,
@@ -156,9 +161,7 @@ impl Report {
 
     /// Returns the options by which the run selected properties; `None` if it checked all.
     fn selection(&self) -> Option<String> {
-        let selects = |option: &&str| option.starts_with("--property") || option.starts_with("--skip-property");
-        let options: Vec<_> = self.run.options.iter().map(String::as_str).filter(selects).collect();
-        (!options.is_empty()).then(|| options.join(" "))
+        if self.run.selection.is_empty() { None } else { Some(self.run.selection.join(" ")) }
     }
 
     /// Returns the properties of all checks, each with its check.
@@ -183,7 +186,7 @@ impl Report {
 
     /// Returns the results of links for mutants of code or, with `in_guards`, for wrong guards of a system's model.
     fn mutants_of_links(&self, in_guards: bool) -> impl Iterator<Item = &MutantResult> {
-        self.mutants.iter().filter(move |mutant| mutant.link != Link::Model && is_in_guard(mutant) == in_guards)
+        self.mutants.iter().filter(move |mutant| mutant.link != Link::Model && mutant.guard.is_some() == in_guards)
     }
 
     /// Returns the command that repeats a check.
@@ -195,7 +198,7 @@ impl Report {
         words.extend((*engine != "native").then(|| format!("--engine {engine}")));
         words.extend(symmetry.then(|| "--symmetry".to_owned()));
         words.push(format!("--threads {threads}"));
-        words.extend(self.run.options.iter().cloned());
+        words.extend(self.run.selection.iter().chain(&self.run.options).cloned());
         words.join(" ")
     }
 
@@ -206,7 +209,7 @@ impl Report {
         match link {
             Link::Model => format!("{program} check {target} --bound {bound} --mutant {mutant}"),
             // No command plants a single wrong guard.
-            _ if is_in_guard(judged) => format!("{program} mutants {target}"),
+            _ if judged.guard.is_some() => format!("{program} mutants {target}"),
             link => format!("{program} conform {target} {} --mutant {mutant}", link_option(*link)),
         }
     }
@@ -215,13 +218,12 @@ impl Report {
     /// the report does not know the input, which is a trace from a file or a single seed.
     fn link_command(&self, found: &Conformance) -> Option<String> {
         let Conformance { system, link, mutant, runs, divergence, .. } = found;
-        // The result of a service may name a variant after its suite, as in `kv.simulator on paxos`.
-        let system = system.split(' ').next()?;
+        let system = self.suites.get(system).unwrap_or(system);
         let mut words = vec![format!("{} conform {system} {}", self.run.program, link_option(*link))];
         words.extend(format::changes::<&str, &str>([], mutant.as_deref()));
         if matches!(link, Link::TraceValidation | Link::ClientHistories) {
             words.push(match divergence {
-                Some(divergence) if divergence.at.starts_with("guided run") => format!("--guided --seeds {runs}"),
+                Some(divergence) if divergence.is_guided => format!("--guided --seeds {runs}"),
                 Some(divergence) => format!("--seed {}", divergence.seed?),
                 None if *runs > 1 => format!("--seeds {runs}"),
                 None => return None,
@@ -229,11 +231,6 @@ impl Report {
         }
         Some(words.join(" "))
     }
-}
-
-/// Returns whether a mutant is a wrong guard of a system's model. Such mutants have a prefix.
-fn is_in_guard(mutant: &MutantResult) -> bool {
-    mutant.link != Link::Model && ["loosened-", "tightened-"].iter().any(|word| mutant.mutant.starts_with(word))
 }
 
 impl Checked {
@@ -260,18 +257,18 @@ impl Checked {
 
     /// Returns whether the search stopped at a violation, as it was asked to. Its early end is then no further failure.
     fn has_failed_fast(&self) -> bool {
-        // Random walks append their number to the reason.
-        let is_first_violation = |cut: &String| cut.starts_with(&Cut::FirstViolation.to_string());
-        self.judgement.verdict == Verdict::Violated && self.judgement.cut.as_ref().is_some_and(is_first_violation)
+        self.judgement.verdict == Verdict::Violated && self.judgement.ended_by == Some(Cut::FirstViolation)
     }
 
     /// Returns the reason why the check is incomplete, as a clause; `None` if it is not.
     fn doubt(&self) -> Option<String> {
-        let Judgement { cut, properties, engine, .. } = &self.judgement;
+        let Judgement { cut, ended_by, properties, engine, .. } = &self.judgement;
         match cut {
-            // Clauses on limits have a verb: "the depth limit of 5 was reached". The others lack one.
-            Some(cut) if cut.starts_with("the ") => Some(cut.clone()),
-            Some(cut) => Some(format!("the search was {cut}")),
+            // The words for these two are no whole clause, as in "interrupted".
+            Some(cut) if matches!(ended_by, Some(Cut::FirstViolation | Cut::Interrupted)) => {
+                Some(format!("the search was {cut}"))
+            }
+            Some(cut) => Some(cut.clone()),
             None => {
                 let unknown = properties.iter().filter(|property| property.verdict == PropertyVerdict::Unknown);
                 let names: Vec<_> = unknown.map(|property| format!("“{}”", property.name)).collect();

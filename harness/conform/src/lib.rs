@@ -28,6 +28,7 @@ pub mod gaps;
 pub mod interleave;
 pub mod links;
 pub mod mapping;
+pub mod mismatch;
 pub mod outcome;
 mod service_entry;
 pub mod sim;

@@ -29,6 +29,7 @@ use crate::history::{
 };
 use crate::interleave::Interleavings;
 use crate::mapping::{Mapping, MessageOf};
+use crate::mismatch::Alternative;
 use crate::trace::{self, LineOf, Recorder, TraceCoverage};
 use proofmark_core::{Core, NodeId, Output};
 use proofmark_input::names::InputError;
@@ -270,6 +271,8 @@ pub(crate) struct Failure {
     pub(crate) event: Option<String>,
     /// Explanation in terms of the model or the sequential specification.
     pub(crate) why: String,
+    /// The steps of the model that `why` describes, if any.
+    pub(crate) nearest: Vec<Alternative>,
     /// Whether the failure is certain. It is not if a search reached its limit.
     pub(crate) certain: bool,
 }
@@ -282,6 +285,7 @@ fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) 
         at: None,
         event: None,
         why,
+        nearest: Vec::new(),
         certain,
     };
     match linearize(service, &observation.history, BUDGET) {
@@ -325,6 +329,7 @@ fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) ->
         at: Some(mismatch.at),
         event: Some(mismatch.event.clone()),
         why: mismatch.why(),
+        nearest: mismatch.nearest,
         certain: mismatch.certain,
     })
 }

@@ -4,6 +4,7 @@ use crate::counts::Counts;
 use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
 use crate::links::Link;
+use crate::mismatch::Mismatch;
 use crate::sim::{Fault, FaultCounts};
 use proofmark_check::internal::compact;
 use proofmark_check::text::count;
@@ -78,6 +79,9 @@ pub struct FoundDivergence {
     /// The seed of the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
+    /// Whether the run is a guided one, which no seed repeats.
+    #[serde(skip)]
+    pub is_guided: bool,
     /// The claim that fails.
     pub property: String,
     /// The evidence by name, as mutants name it. Refinement gives the claim, and other links give a field of the
@@ -89,6 +93,9 @@ pub struct FoundDivergence {
     pub event: Option<String>,
     /// The reason why the model does not allow the event.
     pub explanation: Option<String>,
+    /// The facts that `event` and `explanation` put into words.
+    #[serde(skip)]
+    pub mismatch: Mismatch,
     /// Number of events up to and including the diverging one.
     pub events: usize,
     /// Drawing of the client history, if it is not linearizable.
@@ -247,13 +254,12 @@ fn first_violation(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Opt
     let kept = property.counterexample.as_ref()?;
     Some(FoundDivergence {
         at: judgement.bound.clone(),
-        seed: None,
         property: property.name.clone(),
         evidence: property.name.clone(),
         id: kept.id.clone(),
         event: kept.behaviour.steps.last().and_then(|step| step.action.clone()),
         explanation: kept.behaviour.explanation.clone(),
         events: kept.behaviour.steps.len() - 1,
-        drawing: None,
+        ..FoundDivergence::default()
     })
 }

@@ -17,6 +17,9 @@ pub struct MutantResult {
     pub target: String,
     /// The mutant's name.
     pub mutant: String,
+    /// The change to a guard of the system's model, if that is the planted bug.
+    #[serde(skip)]
+    pub guard: Option<GuardMutation>,
     /// The link that had to notice it; `model` is a mutated model's own check.
     pub link: Link,
     /// The evidence by which the link must report the bug: a property, a field of the model's state, or an action.
@@ -117,6 +120,7 @@ pub fn judge(
     Ok(Some(MutantResult {
         target: entry.target.0.to_owned(),
         mutant: mutant.name.to_owned(),
+        guard: None,
         link: entry.target.1,
         property: evidence.join(" or "),
         lesson: mutant.lesson.to_owned(),
@@ -314,6 +318,7 @@ pub fn judge_guard(
         MutantResult {
             target: found.system.clone(),
             mutant: format!("{word}-{}", guard.1),
+            guard: Some(wrong),
             link: found.link,
             property: if is_required { "any divergence".to_owned() } else { String::new() },
             lesson: lesson.to_owned(),
@@ -342,6 +347,7 @@ pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) 
     MutantResult {
         target: found.system.clone(),
         mutant: mutant.name.to_owned(),
+        guard: None,
         link: found.link,
         property: evidence.join(" or "),
         lesson: mutant.lesson.to_owned(),

@@ -7,7 +7,7 @@ pub(crate) use load::{Spans, model_of, read};
 pub use load::{current_property, load, parse_named};
 pub use proofmark_row::replay::{
     Departure, Replay, ReplayedScript, Script, ScriptMismatch, ScriptOutcome, ScriptVerdict, Violation, departed,
-    is_script,
+    divergence, is_script,
 };
 
 use crate::Registry;

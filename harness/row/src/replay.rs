@@ -15,12 +15,12 @@ pub use proofmark_check::behaviour::{Departure, Replay};
 pub(crate) use rerun::rerun;
 pub use script::{ReplayedScript, Script, is_script, run_script};
 
-use proofmark_check::Step;
 use proofmark_check::behaviour::{Path, is_judged_by_end, judge};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::same;
 use proofmark_check::state_text::{alike, differences};
-use proofmark_vocabulary::{Change, Describe};
+use proofmark_check::{AnyModel, Step};
+use proofmark_vocabulary::{Change, Describe, Divergence, Formula};
 use std::collections::HashSet;
 
 /// Maximum number of states that a replay searches.
@@ -62,6 +62,21 @@ pub(crate) fn replay<D: Describe>(model: &D, saved: &Saved) -> Replay {
         }
     }
     best
+}
+
+/// Returns the divergence at the end of a counterexample to a refinement, of which `saved` has only the words. Returns
+/// `None` if the property is no refinement, or if the model does not reproduce the counterexample.
+pub fn divergence(model: &AnyModel, saved: &Saved) -> Option<Divergence> {
+    let property = model.claims().into_iter().find(|property| property.name == saved.property)?;
+    let Formula::Refinement(refinement) = property.formula else { return None };
+    let levels = retrace(model, saved).ok()?;
+    (0..levels.last()?.len()).find_map(|branch| {
+        let end = end_of(&levels, branch);
+        match (end.states.as_slice(), end.actions.last()) {
+            ([before, after], Some(action)) => refinement.step(before, action, after).err(),
+            (states, _) => refinement.initial(states.first()?).err(),
+        }
+    })
 }
 
 /// Returns the states that match each stored step.

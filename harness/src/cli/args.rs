@@ -453,11 +453,15 @@ impl Check {
         self.simulation.simulate.then_some(walks)
     }
 
-    /// Returns the limits and the selection of properties as options, which a report's commands repeat.
+    /// Returns the options that select properties, as they are typed.
+    pub(super) fn selection(&self) -> Vec<String> {
+        let selected = self.property.iter().map(|name| with_value("--property", name));
+        selected.chain(self.skip_property.iter().map(|name| with_value("--skip-property", name))).collect()
+    }
+
+    /// Returns the other options that a report's commands repeat, such as limits.
     pub(super) fn limits(&self) -> Vec<String> {
-        let mut limits: Vec<_> = self.property.iter().map(|name| with_value("--property", name)).collect();
-        limits.extend(self.skip_property.iter().map(|name| with_value("--skip-property", name)));
-        limits.extend(self.comparison.flag().map(str::to_owned));
+        let mut limits = Vec::from_iter(self.comparison.flag().map(str::to_owned));
         limits.extend(self.depth_first.then(|| "--depth-first".to_owned()));
         limits.extend(self.walks().map(|walks| format!("--simulate --seed {}", walks.seed)));
         limits.extend(self.simulation.walks.map(|walks| format!("--walks {walks}")));

@@ -42,6 +42,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
     if args.explain_size {
         return size::run(session, &cases.iter().map(|(_, case)| case).collect::<Vec<_>>(), args.options());
     }
+    session.selection = args.selection();
     session.limits = args.limits();
     session.comparison = args.comparison;
 

@@ -84,7 +84,9 @@ impl Large {
         }
         let mut judgement = case.judge(options, searched.outcome);
         if let Some(failure) = searched.failure {
-            (judgement.cut, judgement.interrupted) = (Some(failure.to_string()), false);
+            judgement.cut = Some(failure.to_string());
+            judgement.ended_by = None;
+            judgement.interrupted = false;
         }
         Ok((judgement, extra))
     }

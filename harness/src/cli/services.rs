@@ -77,6 +77,7 @@ pub(super) fn conform(session: &mut Session<'_>, planned: &[Planned<'_>]) -> Com
         for found in attempt(session, suite.name(), |watch| suite.run(plan, watch)) {
             code = exit::worse(code, code_of(found.verdict));
             let (link, seed) = (found.link, found.divergence.as_ref().and_then(|divergence| divergence.seed));
+            session.report.suites.insert(found.system.clone(), suite.name().to_owned());
             record_link(session, found, Shown::Each)?;
             // A seed does not determine a run in real time.
             if let Some(seed) = seed.filter(|_| !suite.is_timed() && !session.json()) {

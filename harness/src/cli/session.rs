@@ -53,6 +53,8 @@ pub(super) struct Session<'a> {
     undone: Option<String>,
     /// Limits that applied to every check.
     pub(super) limits: Vec<String>,
+    /// The options that select properties.
+    pub(super) selection: Vec<String>,
     /// The way in which searches tell states apart.
     pub(super) comparison: Comparison,
     /// The states that each search has compared.
@@ -81,6 +83,7 @@ impl<'a> Session<'a> {
             has_sample: false,
             undone: None,
             limits: Vec::new(),
+            selection: Vec::new(),
             comparison: Comparison::default(),
             compared: Vec::new(),
             other_counts: 0,

@@ -2,6 +2,7 @@ mod actor_views;
 mod advice;
 mod gaps;
 mod pins;
+mod refinement;
 mod size;
 mod verify;
 

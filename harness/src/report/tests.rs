@@ -4,9 +4,10 @@
 mod sample;
 
 use super::{Conclusion, Report, format, github, html, junit};
-use proofmark_check::Step;
 use proofmark_check::verdict::PropertyVerdict;
-use proofmark_conform::outcome::Conformance;
+use proofmark_check::{Cut, Step};
+use proofmark_conform::links::Link;
+use proofmark_conform::outcome::{Conformance, FoundDivergence};
 use proofmark_vocabulary::Divergence;
 use sample::{interrupted, mixed, nothing, partly_judged, sound};
 use snapbox::{assert_data_eq, file};
@@ -48,6 +49,50 @@ fn the_index_links_to_pages_that_have_every_result() {
     {
         let in_parts: usize = parts.iter().map(|(_, page)| page.matches(result).count()).sum();
         assert_eq!(in_parts, whole.matches(result).count(), "{result}");
+    }
+}
+
+#[test]
+fn the_page_of_a_system_names_its_open_gaps() {
+    let mut report = mixed();
+    report.gaps.insert(("lock-service".into(), Link::TraceValidation), "a gap is open".into());
+    let pages = html::pages(&report);
+    assert!(pages[1..].iter().any(|(_, page)| page.contains("gap is open")));
+}
+
+#[test]
+fn a_command_names_the_suite_and_repeats_a_guided_run() {
+    let mut report = nothing();
+    report.suites.insert("kv.simulator on paxos".into(), "kv.simulator".into());
+    let command = |system, divergence| {
+        let found = Conformance::new(system, Link::TraceValidation, 7, 0);
+        report.link_command(&Conformance { divergence: Some(divergence), ..found }).unwrap()
+    };
+    let of_seed = command("kv.simulator on paxos", FoundDivergence { seed: Some(3), ..FoundDivergence::default() });
+    assert_eq!(of_seed, "proofmark conform kv.simulator --link trace-validation --seed 3");
+    let guided = command("raft", FoundDivergence { is_guided: true, ..FoundDivergence::default() });
+    assert_eq!(guided, "proofmark conform raft --link trace-validation --guided --seeds 7");
+}
+
+#[test]
+fn the_name_of_a_mutant_does_not_make_it_a_guard() {
+    let report = sound();
+    let mut mutant = report.mutants_of_links(false).next().unwrap().clone();
+    mutant.mutant = "loosened-quorum".into();
+    assert!(report.mutant_command(&mutant).ends_with("--mutant loosened-quorum"));
+}
+
+#[test]
+fn the_reason_of_an_incomplete_check_is_a_clause() {
+    let mut check = sound().checks.remove(0);
+    for (cut, ended_by, doubt) in [
+        ("interrupted", Some(Cut::Interrupted), "the search was interrupted"),
+        ("9 random walks are not exhaustive", Some(Cut::States(9)), "9 random walks are not exhaustive"),
+        ("a process was lost", None, "a process was lost"),
+    ] {
+        check.judgement.cut = Some(cut.into());
+        check.judgement.ended_by = ended_by;
+        assert_eq!(check.doubt().as_deref(), Some(doubt));
     }
 }
 

@@ -87,6 +87,9 @@ pub struct Judgement {
     pub complete: bool,
     /// Reason why it was not exhaustive, or why an exhaustive search has not decided a property.
     pub cut: Option<String>,
+    /// The limit or event that has ended the search, if that is the reason which `cut` gives.
+    #[serde(skip)]
+    pub ended_by: Option<Cut>,
     /// Whether the user stopped the search.
     pub interrupted: bool,
     /// Initial states plus every successor of every distinct state, stutters included.
@@ -245,6 +248,7 @@ impl Judgement {
             complete: outcome.cut.is_none(),
             interrupted: outcome.cut == Some(Cut::Interrupted),
             cut: outcome.comparison.unresolved.clone().or(limit).or(undecided),
+            ended_by: if outcome.comparison.unresolved.is_some() { None } else { outcome.cut },
             generated: outcome.generated,
             distinct: outcome.distinct,
             depth: outcome.depth,

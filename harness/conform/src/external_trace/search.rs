@@ -19,6 +19,7 @@ pub(super) use window::Search;
 use super::shown::beside;
 use super::{FileError, Input, Place, TraceResult};
 use crate::links::Link;
+use crate::mismatch::{Alternative, Mismatch};
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::AnyModel;
 use proofmark_check::distinct::Distinct;
@@ -55,6 +56,8 @@ pub(super) struct Failure {
     place: Place,
     pub(super) verdict: ConformVerdict,
     pub(super) why: String,
+    /// The step that `why` describes, if it describes one.
+    nearest: Option<Alternative>,
     /// Whether the search ended without having tried everything.
     is_truncated: bool,
 }
@@ -107,8 +110,13 @@ impl<'a> Attempt<'a> {
                 )),
             };
             let verdict = if undecided.is_some() { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
-            let why = undecided.unwrap_or_else(|| nearest.explanation());
-            failure = Some(Failure { place, verdict, why, is_truncated: stop != Stop::NoBehaviour });
+            let (why, nearest) = if let Some(why) = undecided {
+                (why, None)
+            } else {
+                let nearest = nearest.alternative();
+                (nearest.to_string(), Some(nearest))
+            };
+            failure = Some(Failure { place, verdict, why, nearest, is_truncated: stop != Stop::NoBehaviour });
             break;
         }
         let tally = search.tally();
@@ -131,7 +139,11 @@ impl<'a> Attempt<'a> {
             && worse.failure.is_some_and(|failure| failure.is_truncated)
         {
             (failure.verdict, failure.is_truncated) = (ConformVerdict::Incomplete, true);
-            failure.why += "; with another numbering of the names, the search reached its limit";
+            let remark = "with another numbering of the names, the search reached its limit";
+            failure.why = format!("{}; {remark}", failure.why);
+            if let Some(nearest) = &mut failure.nearest {
+                nearest.remarks.push(remark.to_owned());
+            }
         }
         better
     }
@@ -155,6 +167,7 @@ impl<'a> Attempt<'a> {
                 evidence: event.action().unwrap_or("state").to_owned(),
                 event: Some(event.to_string()),
                 explanation: Some(failure.why.clone()),
+                mismatch: Mismatch::Nearest(failure.nearest.iter().cloned().collect()),
                 events: explained,
                 ..FoundDivergence::default()
             });

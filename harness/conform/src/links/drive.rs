@@ -11,6 +11,7 @@ use crate::cluster::{Cluster, Event, State, System};
 use crate::counts::Counts;
 use crate::cover::cover;
 use crate::mapping::{Mapping, Refines, SpecAction, SpecState};
+use crate::mismatch::Mismatch;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use foldhash::fast::FixedState;
 use proofmark_check::Watch;
@@ -373,12 +374,14 @@ impl<S: Linked> Driver<'_, S> {
 
     fn divergence(&self, at: usize, action: &SpecAction<S::Mapping>, evidence: &str, why: &str) -> FoundDivergence {
         let spec: &SpecOf<S> = self.refines.mapping().spec();
+        let action = spec.action_in_words(action);
         FoundDivergence {
             at: "a step of the model".to_owned(),
             property: "the code can take every step of the model".to_owned(),
             evidence: evidence.to_owned(),
-            event: Some(format!("{why}: {}", spec.action_in_words(action))),
+            event: Some(format!("{why}: {action}")),
             explanation: Some(format!("the step is enabled in {}", spec.value(&self.graph.states[at]))),
+            mismatch: Mismatch::MissingStep { why: why.to_owned(), action },
             ..FoundDivergence::default()
         }
     }

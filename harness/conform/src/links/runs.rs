@@ -10,6 +10,7 @@ use super::{
 use crate::alignment::AlignedRun;
 use crate::cluster::{Cluster, Event};
 use crate::mapping::Mapping;
+use crate::mismatch::Mismatch;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use crate::sim::{self, FaultCounts, Faults, RecoveryCheck, SAME_RECOVERY, SimEvent};
 use crate::trace::{self, Header, LineOf, TraceCoverage, TraceOf};
@@ -279,6 +280,7 @@ impl<S: Linked> Run<S> {
                     "the system is still active after {} events, although the faults have stopped",
                     self.events.len()
                 ),
+                nearest: Vec::new(),
                 certain: true,
             });
         } else if links.contains(&Link::ClientHistories) {
@@ -416,6 +418,7 @@ impl<S: Linked> Links for LinksOf<S> {
                     // The header is line 1.
                     at: format!("line {}", mismatch.at + 2),
                     explanation: Some(mismatch.why()),
+                    mismatch: Mismatch::Nearest(mismatch.nearest),
                     events: mismatch.at + 1,
                     ..FoundDivergence::default()
                 });
@@ -461,11 +464,17 @@ fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Tally
 
 /// Adds what the links found in a run. A fault that is not certain makes its link incomplete.
 fn add_failures(judged: &mut Tally, faults: Vec<Failure>) {
-    for Failure { link, evidence, event, why, certain, .. } in faults {
+    for Failure { link, evidence, event, why, nearest, certain, .. } in faults {
         if certain {
             let property = if link == Link::TraceValidation { EXPLAINED.to_owned() } else { evidence.clone() };
-            let found =
-                FoundDivergence { property, evidence, event, explanation: Some(why), ..FoundDivergence::default() };
+            let found = FoundDivergence {
+                property,
+                evidence,
+                event,
+                explanation: Some(why),
+                mismatch: Mismatch::Nearest(nearest),
+                ..FoundDivergence::default()
+            };
             judged.divergences.insert(link, found);
         } else {
             judged.mark_incomplete(link);
@@ -496,6 +505,7 @@ mod tests {
             at: None,
             event: None,
             why: String::new(),
+            nearest: Vec::new(),
             certain,
         };
         let mut judged = Tally::default();

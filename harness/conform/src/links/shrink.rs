@@ -6,6 +6,7 @@ use super::{
     EXPLAINED, LINEARIZABLE, Link, Linked, QUIESCENCE, Shrunk, draw_history, judge_history, judge_trace, observe,
 };
 use crate::cluster::{Event, State, System};
+use crate::mismatch::Mismatch;
 use crate::outcome::FoundDivergence;
 use proofmark_check::counterexample_file;
 use proofmark_check::internal::compact;
@@ -143,7 +144,10 @@ fn to_counterexample<S: Linked>(
         }
         _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &observation).err()),
     };
-    let explanation = found.map(|found| found.why).or_else(|| target.found.explanation.clone());
+    let (explanation, mismatch) = match found {
+        Some(found) => (Some(found.why), Mismatch::Nearest(found.nearest)),
+        None => (target.found.explanation.clone(), target.found.mismatch.clone()),
+    };
     let check_request = CheckRequest {
         model: format!("{}.cluster", S::NAME),
         bound: S::bounds()[0].name.to_owned(),
@@ -158,7 +162,7 @@ fn to_counterexample<S: Linked>(
     let kept = counterexample_file::keep(&check_request, property, kind, found);
     let drawing = (target.link == Link::ClientHistories)
         .then(|| draw_history::<S>(&built.cluster.system().service(), &observation));
-    Shrunk { kept, drawing: drawing.flatten() }
+    Shrunk { kept, mismatch, drawing: drawing.flatten() }
 }
 
 /// Number of seeds that are tried for each smaller system.

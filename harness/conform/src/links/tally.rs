@@ -3,6 +3,7 @@
 use super::guide::{Features, Guide};
 use super::{Link, LinkResult, Plan, judge_seeds};
 use crate::history::Drawing;
+use crate::mismatch::Mismatch;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence, UNJUDGED};
 use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
@@ -36,6 +37,8 @@ type ShrinkRun<'a> = dyn Fn(&Course, Link, &FoundDivergence) -> Result<Option<Sh
 pub(crate) struct Shrunk {
     /// The counterexample with its ID.
     pub(crate) kept: (String, Saved),
+    /// The mismatch that the counterexample explains in words.
+    pub(crate) mismatch: Mismatch,
     /// Drawing of the client history, if it is not linearizable.
     pub(crate) drawing: Option<Drawing>,
 }
@@ -186,11 +189,14 @@ impl Seeds<'_> {
         course: &Course,
         divergence: &mut FoundDivergence,
     ) -> Result<Option<(String, Saved)>, InputError> {
-        let Some(Shrunk { kept, drawing }) = (self.shrink)(course, link, divergence)? else { return Ok(None) };
+        let Some(Shrunk { kept, mismatch, drawing }) = (self.shrink)(course, link, divergence)? else {
+            return Ok(None);
+        };
         let (id, saved) = &kept;
         divergence.id.clone_from(id);
         divergence.event = saved.steps.last().and_then(|step| step.action.clone());
         divergence.explanation.clone_from(&saved.explanation);
+        divergence.mismatch = mismatch;
         divergence.events = saved.steps.len() - 1;
         divergence.drawing = drawing;
         Ok(Some(kept))
@@ -241,7 +247,7 @@ impl Tally {
         if let Some(found) = run.divergences.get(&link) {
             let seed = course.forks.is_empty().then_some(course.seed);
             let at = seed.map_or_else(|| format!("guided run {}", self.runs), |seed| format!("seed {seed}"));
-            self.divergences.insert(link, FoundDivergence { at, seed, ..found.clone() });
+            self.divergences.insert(link, FoundDivergence { at, seed, is_guided: seed.is_none(), ..found.clone() });
             self.diverging = Some(course.clone());
         }
     }

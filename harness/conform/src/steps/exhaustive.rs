@@ -5,6 +5,7 @@ use super::missing::Missing;
 use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
 use crate::counts::Counts;
 use crate::links::{Link, LinkResult, Plan};
+use crate::mismatch::Mismatch;
 use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_check::counterexample_file::{self, Saved};
 use proofmark_check::verdict::{CheckRequest, Judgement};
@@ -92,14 +93,19 @@ fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Sav
     if let Some((id, saved)) = &kept {
         let missing = missing(saved);
         let step = missing.as_ref();
+        let why = "no event of the code takes this step";
         found.verdict = ConformVerdict::Diverged;
         found.divergence = Some(FoundDivergence {
             at: "a step of the model".to_owned(),
             property: TAKES_ALL.to_owned(),
             evidence: step.map_or(TAKES_ALL, |missing| missing.kind).to_owned(),
             id: id.clone(),
-            event: step.map(|missing| format!("no event of the code takes this step: {}", missing.action)),
+            event: step.map(|missing| format!("{why}: {}", missing.action)),
             explanation: step.map(|missing| format!("the step is enabled in {}", missing.at)),
+            mismatch: step.map_or_default(|missing| Mismatch::MissingStep {
+                why: why.to_owned(),
+                action: missing.action.clone(),
+            }),
             events: saved.steps.len() - 1,
             ..FoundDivergence::default()
         });

@@ -8,6 +8,7 @@ use super::runs::{client_events, judge, run, shortest};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, TAKES_ALL, trace};
 use crate::alignment::AlignedRun;
 use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
+use crate::mismatch::Mismatch;
 use crate::outcome::Conformance;
 use crate::sim::{self, Course};
 use proofmark_check::counterexample_file::{self, Saved};
@@ -66,16 +67,16 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, course: &Course) -> Resul
         let node = state.shared(event.node());
         let step = cluster.step(node, &event);
         let judged = step.and_then(|step| cluster.judge().decide(node, &event, &step));
-        why = judged.and_then(Result::err).map(|why| why.to_string());
+        why = judged.and_then(Result::err);
         let (action, kind) = (Some(event.in_words()), Some(cluster.action_kinds()[event.kind()].to_owned()));
         let Some(next) = cluster.next_state(&state, event) else { break };
         state = next;
         steps.push(Step { action, kind, state: cluster.value(&state) });
     }
-    let found = why.map(|why| Counterexample { steps, back_to: None, explanation: Some(why) });
-    let kept = found
-        .map(|found| counterexample_file::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found));
-    Ok(kept.map(|kept| Shrunk { kept, drawing: None }))
+    let Some(why) = why else { return Ok(None) };
+    let found = Counterexample { steps, back_to: None, explanation: Some(why.to_string()) };
+    let kept = counterexample_file::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found);
+    Ok(Some(Shrunk { kept, mismatch: Mismatch::from(&why), drawing: None }))
 }
 
 type LinkResults = Result<Vec<LinkResult>, InputError>;

@@ -77,7 +77,10 @@ impl Tally {
             }
             Some(Err(why)) => {
                 let steps = self.steps;
-                self.offer(Link::TraceValidation, &|| fault(REFINES, steps, event.in_words(), why.to_string()));
+                self.offer(Link::TraceValidation, &|| FoundDivergence {
+                    mismatch: why.into(),
+                    ..fault(REFINES, steps, event.in_words(), why.to_string())
+                });
             }
         }
     }

@@ -8,6 +8,7 @@
 use super::{LineOf, named};
 use crate::cluster::{Envelope, Event};
 use crate::mapping::{Field, Mapping, MessageOf, SpecAction, SpecState, crash_of, explanations, initial, take};
+use crate::mismatch::Alternative;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::compact;
 use proofmark_core::NodeId;
@@ -52,8 +53,8 @@ pub struct TraceMismatch {
     pub instance: Option<String>,
     /// The evidence by name: the field that differs, or `sent`, `received` or `order`.
     pub evidence: String,
-    /// Descriptions of the nearest states that the model allows, with the code's differences from each.
-    pub nearest: Vec<String>,
+    /// The few nearest steps that the model allows, or else the reason why the line cannot be where it is.
+    pub nearest: Vec<Alternative>,
     /// The nearest allowed states, field by field.
     pub allowed: Vec<AllowedState>,
 }
@@ -118,8 +119,7 @@ pub struct ExplainedEvent {
 impl TraceMismatch {
     /// Explains why the model does not allow the event.
     pub fn why(&self) -> String {
-        let of = self.instance.as_ref().map_or_else(String::new, |instance| format!("in {instance}, "));
-        format!("{of}{}", self.nearest.join(", or "))
+        self.nearest.iter().map(ToString::to_string).collect::<Vec<_>>().join(", or ")
     }
 }
 
@@ -271,7 +271,7 @@ impl<M: Mapping> Validator<'_, M> {
                 event: line.event.in_words(),
                 instance: None,
                 evidence: evidence.to_owned(),
-                nearest: vec![why],
+                nearest: vec![Alternative { step: why, ..Alternative::default() }],
                 allowed: Vec::new(),
             })
         };
@@ -447,17 +447,19 @@ fn mismatch(
 ) -> Box<TraceMismatch> {
     compact::sort_by_key(&mut near, |near| near.differences.len());
     let evidence = near.first().and_then(|near| near.differences.first()).map(|difference| difference.variable.clone());
-    let text = |near: &AllowedState| {
-        let by = match near.actions.as_slice() {
+    let alternative = |near: &AllowedState| {
+        let step = match near.actions.as_slice() {
             [] => "if nothing happened".to_owned(),
             actions => format!("if {}", actions.join(", and ")),
         };
-        let differences: Vec<_> = near.differences.iter().map(ToString::to_string).collect();
-        format!("{by}: {}", differences.join("; "))
+        Alternative { step, differences: near.differences.clone(), remarks: Vec::new() }
     };
-    let mut nearest: Vec<_> = near.iter().map(text).collect();
+    let mut nearest: Vec<_> = near.iter().map(alternative).collect();
     nearest.dedup();
     nearest.truncate(MAX_SHOWN);
+    if let Some(first) = nearest.first_mut() {
+        first.step = format!("in {instance}, {}", first.step);
+    }
     near.dedup();
     near.truncate(MAX_ALLOWED);
     Box::new(TraceMismatch {

@@ -7,6 +7,7 @@ use crate::{Case, ModelEntry};
 use proofmark_check::{AnyModel, panics};
 use proofmark_conform::alignment::AlignmentVerdict;
 use proofmark_conform::external_trace::{Input, TraceOptions, TraceResult, follow};
+use proofmark_conform::mismatch::Mismatch;
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_row::internal::build_beyond_domains;
 use proofmark_vocabulary::{Describe, Domain, Model, Value};
@@ -63,6 +64,7 @@ pub(super) fn excuse(
     }
     if let Some(divergence) = &mut result.found.divergence {
         divergence.explanation = Some(reason);
+        divergence.mismatch = Mismatch::InWords;
     }
 }
 

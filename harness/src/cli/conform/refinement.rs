@@ -1,4 +1,4 @@
-//! The link of refinement.
+//! The link of refinement: explores a system's clusters, and combines their judgements into one result.
 
 use super::{Planned, Shown, caught, code_of, excuse_coverage, record_with_gaps};
 use crate::cli::args::defaults;
@@ -7,8 +7,9 @@ use crate::cli::{Failure, exit, gaps, interrupt};
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Options, counterexample_file};
 use proofmark_conform::gaps::{Accepted, Gap};
-use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_registry::Case;
+use proofmark_conform::mismatch::Mismatch;
+use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_registry::{Case, replay};
 use std::collections::BTreeMap;
 
 /// Checks refinement by exploring the system's clusters.
@@ -50,14 +51,31 @@ pub(super) fn check(
         }
         ConformVerdict::Diverged => exit::DIVERGED,
     };
-    if let Some(divergence) = found.divergence.as_mut().filter(|divergence| divergence.explanation.is_none()) {
-        let kept =
-            judgements.iter().flat_map(counterexample_file::counterexamples).find(|(id, _)| *id == divergence.id);
-        divergence.explanation = caught(system, || Ok(kept.and_then(|(_, saved)| system.links.missing_step(&saved))))?;
+    if let Some(divergence) = &mut found.divergence {
+        add_details(divergence, planned, &judgements)?;
     }
     let gaps = if found.verdict == ConformVerdict::Ok { gaps_of(&judgements, &planned.cases) } else { Vec::new() };
     let of_link = record_with_gaps(session, found, system.check_gaps(&gaps, accepted), shown)?;
     Ok(if gaps.is_empty() { code } else { of_link })
+}
+
+/// Adds what only a replay of the counterexample tells: the fields that differ, or the step that the code lacks.
+fn add_details(
+    divergence: &mut FoundDivergence,
+    planned: &Planned<'_>,
+    judgements: &[Judgement],
+) -> Result<(), Failure> {
+    let system = planned.system;
+    for (judgement, case) in judgements.iter().zip(&planned.cases) {
+        let mut kept = counterexample_file::counterexamples(judgement);
+        let Some((_, saved)) = kept.find(|(id, _)| *id == divergence.id) else { continue };
+        if divergence.explanation.is_none() {
+            divergence.explanation = caught(system, || Ok(system.links.missing_step(&saved)))?;
+        } else if let Some(found) = caught(system, || Ok(replay::divergence(&case.subject.model(), &saved)))? {
+            divergence.mismatch = Mismatch::from(&found);
+        }
+    }
+    Ok(())
 }
 
 /// Returns the gaps of the searches, each only once.

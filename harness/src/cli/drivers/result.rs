@@ -163,6 +163,6 @@ fn summarise(link: &Link, divergence: &Divergence) -> FoundDivergence {
         event: steps.last().and_then(|step| step.request.clone()),
         explanation: Some(divergence.explanation()),
         events: steps.len() - 1,
-        drawing: None,
+        ..FoundDivergence::default()
     }
 }

@@ -246,6 +246,7 @@ impl Session<'_> {
                 cores: Options::default().threads,
                 system: format!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
             },
+            selection: self.selection.clone(),
             options: self.limits.clone(),
             undone: self.undone.take(),
         }

@@ -6,11 +6,13 @@ use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, KeptCoun
 use proofmark_check::{Comparison, Counterexample, Step, Traversal};
 use proofmark_conform::history::{Drawing, History, Linearizability, Obstacle, Stuck};
 use proofmark_conform::interleave::{CaseResult, Explorer};
-use proofmark_conform::links::Link;
+use proofmark_conform::links::{GuardMutation, Link};
+use proofmark_conform::mismatch::{Alternative, Mismatch};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::sim::Fault;
+use proofmark_conform::trace::Difference;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
-use proofmark_vocabulary::{Counts, Value};
+use proofmark_vocabulary::{Change, Counts, Value};
 use std::collections::BTreeMap;
 
 /// Returns a run without unexpected results.
@@ -90,6 +92,7 @@ fn run(command: &str, options: &[&str]) -> Run {
         started: "2026-01-02 03:04 UTC".into(),
         seconds: 4.2,
         machine: Machine { cores: 2, system: "linux x86_64".into() },
+        selection: Vec::new(),
         options: options.iter().map(ToString::to_string).collect(),
         undone: None,
     }
@@ -107,6 +110,7 @@ fn judgement(model: &str, bound: &str) -> Judgement {
         verdict: Verdict::Ok,
         complete: true,
         cut: None,
+        ended_by: None,
         interrupted: false,
         generated: 94,
         distinct: 34,
@@ -346,6 +350,7 @@ fn mutant(name: &str, verdict: MutantVerdict, by: Option<&str>, lesson: &str) ->
     MutantResult {
         target: "two-phase-commit".into(),
         mutant: name.into(),
+        guard: None,
         link: Link::Model,
         property: "AC1 agreement".into(),
         lesson: lesson.into(),
@@ -475,6 +480,23 @@ fn straying_cases() -> Vec<CaseResult> {
     vec![CaseResult { interleavings: 12_310, ..two_waiters() }, cut, sleeps]
 }
 
+/// Returns the steps of the model that come nearest to a coordinator that commits too early.
+fn nearest_steps() -> Vec<Alternative> {
+    let step = |step: &str, prepared: &[i64]| Alternative {
+        step: step.into(),
+        differences: vec![
+            Difference::of_field("tm_state", "committed".into(), "init".into()),
+            Difference::of_field("tm_prepared", Value::set([0_i64, 1, 2]), Value::set(prepared.iter().copied())),
+        ],
+        remarks: Vec::new(),
+    };
+    let remarks = vec!["Outcome { transaction: 0.1.0, decision: Commit } to 1 is not sent there".into()];
+    vec![
+        Alternative { remarks, ..step("in 0.1.0, if nothing happened", &[0]) },
+        step("if the coordinator counts the yes of participant 2", &[0, 2]),
+    ]
+}
+
 /// Returns links with every verdict but *ok*, and a system with a planted bug.
 fn straying() -> Vec<Conformance> {
     let mut found = conforming();
@@ -488,15 +510,9 @@ fn straying() -> Vec<Conformance> {
             evidence: "tm_state".into(),
             id: "two-phase-commit.cluster-b61fc7e02d".into(),
             event: Some("node 0 receives from 3: Yes { transaction: 0.1.0, reads: [] }".into()),
-            explanation: Some(
-                "in 0.1.0, if nothing happened: tm_state is committed and should be init; tm_prepared is {0, 1, 2} and \
-                 should be {0}; Outcome { transaction: 0.1.0, decision: Commit } to 1 is not sent there, or if the \
-                 coordinator counts the yes of participant 2: tm_state is committed and should be init; tm_prepared is \
-                 {0, 1, 2} and should be {0, 2}"
-                    .into(),
-            ),
+            mismatch: Mismatch::Nearest(nearest_steps()),
             events: 5,
-            drawing: None,
+            ..FoundDivergence::default()
         }),
         ..linked(Link::TraceValidation, ConformVerdict::Diverged, 13, 1_138)
     };
@@ -507,6 +523,10 @@ fn straying() -> Vec<Conformance> {
         evidence: "TMCrash".into(),
         event: Some("no event of the code does this, from 4 states that stand for it: the coordinator crashes".into()),
         explanation: Some("it is enabled in [rm_state |-> <<prepared, working>>, tm_state |-> init]".into()),
+        mismatch: Mismatch::MissingStep {
+            why: "no event of the code does this, from 4 states that stand for it".into(),
+            action: "the coordinator crashes".into(),
+        },
         ..FoundDivergence::default()
     });
     found[2].verdict = ConformVerdict::Diverged;
@@ -525,6 +545,7 @@ fn straying() -> Vec<Conformance> {
         ),
         events: 50,
         drawing: Some(unwritten()),
+        ..FoundDivergence::default()
     });
     found[4] = of_cases(straying_cases());
     let mut vacuous = Conformance {
@@ -546,6 +567,11 @@ fn straying() -> Vec<Conformance> {
             explanation: Some(
                 "the specification's actions lead elsewhere: rm_state[0] is working and should be prepared;".into(),
             ),
+            mismatch: Mismatch::WrongState(vec![Change {
+                path: "rm_state[0]".into(),
+                before: Some("prepared".into()),
+                after: Some("working".into()),
+            }]),
             events: 3,
             ..FoundDivergence::default()
         }),
@@ -594,13 +620,10 @@ fn mutants_of_code() -> Vec<MutantResult> {
         after(&[1], kill(second, Link::TraceValidation, "tm_state")),
         miss(second, Link::ModelDrivenTests),
         miss(second, Link::ClientHistories),
-        of_code(
-            "tightened-open-to-count",
-            Link::TraceValidation,
-            "any divergence",
-            MutantVerdict::Killed,
-            Some("any divergence"),
-        ),
+        MutantResult {
+            guard: Some(GuardMutation::Tightened),
+            ..kill("tightened-open-to-count", Link::TraceValidation, "any divergence")
+        },
         MutantResult {
             target: "lock-table".into(),
             bound: "the case two-waiters".into(),
@@ -610,6 +633,7 @@ fn mutants_of_code() -> Vec<MutantResult> {
         },
         // A link may report a wrong guard without having to.
         MutantResult {
+            guard: Some(GuardMutation::Tightened),
             foreseen: true,
             ..of_code("tightened-open-to-count", Link::ModelDrivenTests, "", MutantVerdict::Killed, Some("TMCommit"))
         },

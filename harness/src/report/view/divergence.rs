@@ -1,11 +1,15 @@
 //! Divergences: what the model allows beside what the code does.
+//!
+//! The fields and their values come from the [`Mismatch`] of a divergence, since a value may contain any text.
 
 use super::Entry;
 use crate::report::DriverDetails;
 use crate::report::{Report, format};
 use proofmark_conform::history::Drawing;
 use proofmark_conform::links::Link;
+use proofmark_conform::mismatch::{Alternative, Mismatch};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_vocabulary::{Change, Value};
 use std::fmt;
 
 /// One divergence or violation that a link found.
@@ -117,14 +121,12 @@ fn commands(report: &Report, found: &Conformance, divergence: &FoundDivergence) 
 }
 
 fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
-    let explanation = divergence.explanation.as_deref().unwrap_or("no such step");
     let event = divergence.event.as_deref().unwrap_or("initial state");
     if link == Link::Interleavings {
-        let part = |lead: &str, sentences| PartView { lead: format::capitalised(lead), fields: Vec::new(), sentences };
-        let told = divergence.explanation.iter().flat_map(|why| why.lines()).map(ToOwned::to_owned).collect();
+        let sentences = divergence.explanation.iter().flat_map(|why| why.lines()).map(ToOwned::to_owned).collect();
         return [
-            SideView { title: "Property", parts: vec![part(&divergence.property, Vec::new())] },
-            SideView { title: "Counterexample", parts: vec![part(event, told)] },
+            SideView { title: "Property", parts: vec![PartView::new(&divergence.property)] },
+            SideView { title: "Counterexample", parts: vec![PartView { sentences, ..PartView::new(event) }] },
         ];
     }
     let (model_title, code_title) = match link {
@@ -132,74 +134,71 @@ fn sides(link: Link, divergence: &FoundDivergence) -> [SideView; 2] {
         Link::ModelDrivenTests => ("Model requires", "Code does"),
         Link::Model | Link::Refinement | Link::TraceValidation | Link::Interleavings => ("Model allows", "Code does"),
     };
-    // Model-driven testing puts what the code lacks before the model's action.
-    let (event, action) = match event.rsplit_once(": ") {
-        Some((event, action)) if link == Link::ModelDrivenTests => (event, Some(action)),
-        _ => (event, None),
-    };
-    let (reason, state) = format::reason_and_state(explanation);
-    let differences = differences(&reason);
-    let mut fields: Vec<Entry> = Vec::new();
-    for Difference { name, code, .. } in differences.iter().flat_map(|alternative| &alternative.differences) {
-        if !fields.iter().any(|field| field.name == *name && field.text == *code) {
-            fields.push(Entry::new(name, *code));
-        }
-    }
-    let allowed = |Difference { name, model, .. }: &Difference<'_>| Entry::new(name, *model);
-    let parts = differences.iter().map(|alternative| PartView {
-        lead: format::capitalised(&alternative.lead),
-        fields: alternative.differences.iter().map(allowed).collect(),
-        sentences: alternative.sentences.iter().map(|&sentence| sentence.to_owned()).collect(),
-    });
-    let action = action.map(|action| PartView { lead: format::capitalised(action), ..PartView::default() });
-    let state = state.map(|state| PartView { lead: format!("State: {state}"), ..PartView::default() });
-    let model = SideView { title: model_title, parts: action.into_iter().chain(parts).chain(state).collect() };
-    let code = PartView { lead: format::capitalised(event), fields, sentences: Vec::new() };
-    [model, SideView { title: code_title, parts: vec![code] }]
-}
-
-/// One step that the model allows, and how the code differs from it.
-#[derive(Debug, PartialEq)]
-struct Alternative<'a> {
-    lead: String,
-    differences: Vec<Difference<'a>>,
-    sentences: Vec<&'a str>,
-}
-
-/// Values of a field in the code and in the model.
-#[derive(Debug, PartialEq)]
-struct Difference<'a> {
-    name: &'a str,
-    code: &'a str,
-    model: &'a str,
-}
-
-/// Parses the differences in an explanation, which is prose for the terminal. Unrecognised text is kept as it is.
-fn differences(explanation: &str) -> Vec<Alternative<'_>> {
-    (0..).zip(explanation.split(OTHERWISE)).map(|(at, text)| alternative(at > 0, text)).collect()
-}
-
-fn alternative(another: bool, text: &str) -> Alternative<'_> {
-    let lead = |text: &str| if another { format!("or if {text}") } else { text.to_owned() };
-    if let Some((told, clauses)) = text.split_once(": ") {
-        let (mut differences, mut sentences) = (Vec::new(), Vec::new());
-        for clause in clauses.split(';').map(str::trim).filter(|clause| !clause.is_empty()) {
-            match difference(clause) {
-                Some(difference) => differences.push(difference),
-                None => sentences.push(clause),
+    let mut model = Vec::new();
+    let mut code = PartView::new(event);
+    match &divergence.mismatch {
+        Mismatch::WrongState(changes) if !changes.is_empty() => model.push(wrong_state(changes, &mut code)),
+        Mismatch::Nearest(nearest) if !nearest.is_empty() => {
+            for (at, step) in nearest.iter().enumerate() {
+                model.push(alternative(if at == 0 { "" } else { "or " }, step, &mut code));
             }
         }
-        if !differences.is_empty() {
-            return Alternative { lead: lead(told), differences, sentences };
+        Mismatch::MissingStep { why, action } => {
+            code = PartView::new(why);
+            model.push(PartView::new(action));
+            model.extend(in_words(divergence));
         }
+        Mismatch::InWords | Mismatch::WrongState(_) | Mismatch::Nearest(_) => model.extend(in_words(divergence)),
     }
-    Alternative { lead: lead(text), differences: Vec::new(), sentences: Vec::new() }
+    [SideView { title: model_title, parts: model }, SideView { title: code_title, parts: vec![code] }]
 }
 
-fn difference(clause: &str) -> Option<Difference<'_>> {
-    let (name, values) = clause.split_once(" is ")?;
-    let (code, model) = values.rsplit_once(" and should be ")?;
-    Some(Difference { name, code, model })
+/// Returns the model's values of the fields that differ, and adds the code's values to `code`.
+fn wrong_state(changes: &[Change], code: &mut PartView) -> PartView {
+    let show = |value: &Option<Value>| value.as_ref().map_or_else(|| "nothing".to_owned(), ToString::to_string);
+    let mut model = PartView::new(WRONG_STATE);
+    for Change { path, before, after } in changes {
+        model.add_field(path, show(before));
+        code.add_field(path, show(after));
+    }
+    model
+}
+
+/// Returns a step that the model allows, and adds the code's values of the fields that differ to `code`.
+fn alternative(conjunction: &str, step: &Alternative, code: &mut PartView) -> PartView {
+    let mut model = PartView::new(&format!("{conjunction}{}", step.step));
+    for difference in &step.differences {
+        if let (Some(in_code), Some(in_model)) = (&difference.code, &difference.model) {
+            model.add_field(&difference.field, in_model.to_string());
+            code.add_field(&difference.field, in_code.to_string());
+        } else {
+            model.sentences.push(difference.to_string());
+        }
+    }
+    model.sentences.extend(step.remarks.iter().cloned());
+    // Without a field, there is nothing to set beside the code's side.
+    if model.fields.is_empty() { PartView::new(&format!("{conjunction}{step}")) } else { model }
+}
+
+/// Returns the reason of a divergence, and the model's state if the explanation has one.
+fn in_words(divergence: &FoundDivergence) -> Vec<PartView> {
+    let (reason, state) = format::reason_and_state(divergence.explanation.as_deref().unwrap_or("no such step"));
+    let mut parts = vec![PartView::new(&reason)];
+    parts.extend(state.map(|state| PartView::new(&format!("state: {state}"))));
+    parts
+}
+
+impl PartView {
+    fn new(lead: &str) -> Self {
+        Self { lead: format::capitalised(lead), ..Self::default() }
+    }
+
+    /// Adds a field, unless it is there with this value: the code's side is the same for all alternatives.
+    fn add_field(&mut self, name: &str, value: String) {
+        if !self.fields.iter().any(|field| field.name == name && field.text == value) {
+            self.fields.push(Entry::new(name, value));
+        }
+    }
 }
 
 impl fmt::Display for DivergenceView {
@@ -230,62 +229,85 @@ impl fmt::Display for DivergenceView {
 
 /// Label of the command that runs the link again.
 const REPRODUCE: &str = "Reproduce";
-/// Separator between two alternatives of an explanation.
-const OTHERWISE: &str = ", or if ";
+/// Heading of the fields in which the code's next state differs.
+const WRONG_STATE: &str = "the next state differs from the specification's";
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proofmark_vocabulary::{Change, Divergence};
+    use proofmark_conform::trace::Difference;
+    use proofmark_vocabulary::Divergence;
 
-    fn told<'a>(alternative: &'a Alternative<'a>) -> (&'a str, Vec<[&'a str; 3]>, &'a [&'a str]) {
-        let differences = alternative.differences.iter().map(|d| [d.name, d.code, d.model]).collect();
-        (&alternative.lead, differences, &alternative.sentences)
-    }
-
-    #[test]
-    fn a_wrong_state_is_told_field_by_field() {
-        let change = |path: &str, allowed: &str, found: &str| Change {
-            path: path.into(),
-            before: Some(allowed.into()),
-            after: Some(found.into()),
+    /// Returns the lines of the model's side and of the code's side.
+    fn shown(link: Link, explanation: &str, mismatch: Mismatch) -> [Vec<String>; 2] {
+        let event = Some("an event".to_owned());
+        let found = FoundDivergence {
+            event,
+            explanation: Some(explanation.to_owned()),
+            mismatch,
+            ..FoundDivergence::default()
         };
-        let changes = vec![change("tm_state", "init", "committed"), change("down[0]", "false", "true")];
-        let explanation = Divergence::WrongState { changes }.to_string();
-
-        assert_eq!(
-            differences(&explanation).iter().map(told).collect::<Vec<_>>(),
-            [(
-                "the specification's actions lead elsewhere",
-                vec![["tm_state", "committed", "init"], ["down[0]", "true", "false"]],
-                [].as_slice()
-            )]
-        );
+        sides(link, &found).map(|side| {
+            let mut lines = Vec::new();
+            for PartView { lead, fields, sentences } in side.parts {
+                lines.push(lead);
+                lines.extend(fields.iter().map(|field| format!("{} = {}", field.name, field.text)));
+                lines.extend(sentences);
+            }
+            lines
+        })
     }
 
     #[test]
-    fn alternatives_are_told_apart() {
-        let explanation = "in 0.1, if nothing happened: x is 1 and should be 0; Yes to 2 is not sent there, or if 1 \
-                           crashes: x is 1 and should be 2";
+    fn a_wrong_state_is_shown_field_by_field_whatever_its_values_contain() {
+        let note = Value::from("a; b is c and should be d");
+        let changes = vec![
+            Change { path: "tm_state".into(), before: Some("init".into()), after: None },
+            Change { path: "note".into(), before: Some("none".into()), after: Some(note.clone()) },
+        ];
+        let divergence = Divergence::WrongState { changes };
+        let [model, code] = shown(Link::Refinement, &divergence.to_string(), Mismatch::from(&divergence));
 
-        assert_eq!(
-            differences(explanation).iter().map(told).collect::<Vec<_>>(),
-            [
-                ("in 0.1, if nothing happened", vec![["x", "1", "0"]], ["Yes to 2 is not sent there"].as_slice()),
-                ("or if 1 crashes", vec![["x", "1", "2"]], [].as_slice()),
-            ]
-        );
+        assert_eq!(model, ["The next state differs from the specification's", "tm_state = init", "note = none"]);
+        assert_eq!(code, ["An event", "tm_state = nothing", &format!("note = {note}")]);
+        // The terminal has the same heading.
+        assert!(format::explanation(&divergence.to_string()).starts_with(WRONG_STATE));
     }
 
     #[test]
-    fn what_is_not_recognised_stays_as_it_is() {
-        for explanation in
-            ["the specification does not allow \"a\" in [x |-> 0]: every-vote-counted is false", "no: a; b"]
-        {
-            assert_eq!(
-                differences(explanation).iter().map(told).collect::<Vec<_>>(),
-                [(explanation, vec![], [].as_slice())]
-            );
-        }
+    fn alternatives_share_the_values_of_the_code() {
+        let step = |step: &str, x: i64| Alternative {
+            step: step.to_owned(),
+            differences: vec![Difference::of_field("x", 1_i64.into(), x.into())],
+            remarks: Vec::new(),
+        };
+        let first = Alternative { remarks: vec!["a remark".to_owned()], ..step("if nothing happened", 0) };
+        let last =
+            Alternative { differences: Vec::new(), remarks: vec!["no field".to_owned()], ..step("if 2 votes", 0) };
+        let nearest = Mismatch::Nearest(vec![first, step("if 1 says: yes", 2), last]);
+        let [model, code] = shown(Link::TraceValidation, "", nearest);
+
+        assert_eq!(
+            model,
+            ["If nothing happened", "x = 0", "a remark", "Or if 1 says: yes", "x = 2", "Or if 2 votes: no field"]
+        );
+        assert_eq!(code, ["An event", "x = 1"]);
+    }
+
+    #[test]
+    fn a_missing_step_keeps_its_whole_action() {
+        let missing = Mismatch::MissingStep { why: "no event takes this step".into(), action: "a says: yes".into() };
+        let [model, code] = shown(Link::ModelDrivenTests, "the step is enabled in 0", missing);
+
+        assert_eq!(model, ["A says: yes", "The step is enabled in 0"]);
+        assert_eq!(code, ["No event takes this step"]);
+    }
+
+    #[test]
+    fn words_are_not_taken_for_fields() {
+        let [model, code] = shown(Link::TraceValidation, "no: x is 1 and should be 0, or if y", Mismatch::InWords);
+
+        assert_eq!(model, ["No: x is 1 and should be 0, or if y"]);
+        assert_eq!(code, ["An event"]);
     }
 }

@@ -59,7 +59,9 @@ impl Part {
             // A page needs to know only which counterexamples have pages.
             pages: whole.pages.keys().map(|id| (id.clone(), String::new())).collect(),
             files: whole.files.clone(),
+            suites: whole.suites.clone(),
             drivers: whole.drivers.clone(),
+            gaps: whole.gaps.clone(),
             left_out: whole.left_out.clone(),
             reservations: whole.reservations.iter().filter(is_concerned).cloned().collect(),
             ..Report::default()

@@ -2,7 +2,7 @@
 
 use super::{Mark, worst};
 use crate::report::files::MutantKey;
-use crate::report::{Report, format, is_in_guard};
+use crate::report::{Report, format};
 use proofmark_conform::links::Link;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use std::collections::BTreeSet;
@@ -128,7 +128,7 @@ impl RowView {
         Self {
             name: name.clone(),
             lesson: lesson.clone(),
-            command: if is_in_guard(results[0]) {
+            command: if results[0].guard.is_some() {
                 report.mutant_command(results[0])
             } else {
                 format!("{} conform {target} --mutant {name}", report.run.program)
@@ -183,7 +183,7 @@ fn expected(mutant: &MutantResult) -> String {
     match (mutant.link, mutant.property.as_str()) {
         (Link::Model, "") => "expected the mutant to survive".to_owned(),
         (Link::Model, property) => format!("expected “{property}” to fail"),
-        (_, "") if is_in_guard(mutant) => format!("{link} need not catch it"),
+        (_, "") if mutant.guard.is_some() => format!("{link} need not catch it"),
         (_, "") => format!("expected {link} to miss it"),
         (_, evidence) => format!("expected {link} to report “{evidence}”"),
     }

@@ -1,6 +1,7 @@
 //! The steps that come nearest to explaining an event.
 
 use super::observation::Valued;
+use crate::mismatch::Alternative;
 use crate::trace::{AllowedState, Difference};
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Describe;
@@ -55,13 +56,19 @@ impl Nearest {
         self.incomparable.as_deref().filter(|_| self.allowed.is_none())
     }
 
-    pub(super) fn explanation(&self) -> String {
-        let allowed = self.allowed.iter().map(|allowed| {
-            let differences: Vec<_> = allowed.differences.iter().map(ToString::to_string).collect();
-            let after = allowed.actions.first().map_or("if nothing happens", String::as_str);
-            format!("{after}: {}", differences.join("; "))
-        });
-        let all: Vec<_> = allowed.chain(self.disabled.iter().cloned()).collect();
-        if all.is_empty() { "the model has no such step here".to_owned() } else { all.join("; ") }
+    /// Returns the nearest step or, if no step was enabled, the reason in its place.
+    pub(super) fn alternative(&self) -> Alternative {
+        let Some(allowed) = &self.allowed else {
+            let step = match self.disabled.as_slice() {
+                [] => "the model has no such step here".to_owned(),
+                disabled => disabled.join("; "),
+            };
+            return Alternative { step, ..Alternative::default() };
+        };
+        Alternative {
+            step: allowed.actions.first().map_or("if nothing happens", String::as_str).to_owned(),
+            differences: allowed.differences.clone(),
+            remarks: self.disabled.clone(),
+        }
     }
 }
