@@ -37,6 +37,8 @@ pub(super) struct Findings {
     pub(super) compares_after_errors: bool,
     /// Whether `perform` has asked for the state before its action.
     pub(super) has_read_state: AtomicBool,
+    /// Whether `perform` has got a result after an error that fits only some of the candidates.
+    pub(super) has_telling_result: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -98,6 +100,10 @@ impl<'a> Filter<'a> {
         };
         // The model has no result for an action that it forbids.
         let passes = |candidate: &Candidate| candidate.manner == Manner::Refused || fits(transition(candidate));
+        if self.findings.follows_error {
+            let fails = |candidate: &Candidate| panics::tolerate(|| passes(candidate)) != Some(true);
+            self.findings.has_telling_result |= self.candidates.all.iter().any(fails);
+        }
         self.narrow(None, code, &passes, &|candidate| expected(transition(candidate)))
     }
 

@@ -3,6 +3,8 @@
 //! An incarnation tells the machine when each stage begins, and returns the states that the model allows after a crash
 //! in that stage. Disks are left to the machine.
 
+mod settling;
+
 use super::candidates::Candidates;
 use super::divergence::Divergence;
 use super::generator::{self, Generator, Wanted};
@@ -19,6 +21,7 @@ use super::transcript::GENERATED_ADVICE;
 use super::{Link, Outcome, panics};
 use fastrand::Rng;
 use proofmark_check::{AnyAction, AnyState};
+use settling::Undo;
 use std::any::Any;
 use std::pin::pin;
 use std::sync::Arc;
@@ -69,6 +72,10 @@ pub struct Ended {
     pub allowed: Vec<Option<Arc<[AnyState]>>>,
     /// The stages that an injected error has ended.
     pub errors: Vec<usize>,
+    /// The stages of the actions whose success has ended the doubt about a failed one.
+    pub settling: Vec<usize>,
+    /// Other ways to go on after a failed action, which would end the doubt about it.
+    pub undos: Vec<Undo>,
     /// Whether the code has answered an injected error with a panic.
     pub has_panicked: bool,
     /// The failure, with the index of its stage.
@@ -302,6 +309,7 @@ impl Runner<'_> {
             let now = self.window_of_candidates();
             let mut choices = self.choices(&mut rng);
             rng.shuffle(&mut choices);
+            self.note_undos(&choices, &now);
             // Only a state that the run has not had shows that the step is lost.
             let best = choices.into_iter().max_by_key(|(_, after)| (known.union(after) != known, *after != now));
             let Some((request, after)) = best else { return Ok(()) };
@@ -386,6 +394,7 @@ impl Runner<'_> {
         self.announce_stage(if is_in_doubt { None } else { self.allowed() });
         let result = self.run.perform(code, request).await;
         let has_read_state = std::mem::take(self.run.findings.has_read_state.get_mut());
+        let has_telling_result = std::mem::take(&mut self.run.findings.has_telling_result);
         if has_read_state && is_in_doubt {
             // The arguments of the call came from one of several states, so the others cannot follow it.
             self.window = Window(None);
@@ -408,12 +417,15 @@ impl Runner<'_> {
             }
         }
 
+        // The success of a retry tells the caller that the action is done, whichever attempt has done it.
+        let may_settle = is_retry || !has_telling_result && self.is_result_certain();
+        let settles = may_settle && self.settle(earlier, &before);
+
         let returned = self.states();
         let agreed = self.agree(code).await;
         let after = self.window_of_confirmed(returned);
-        // The success of a retry tells the caller that the action is done, whichever attempt has done it.
         let may_be_repeated =
-            !is_retry && self.run.findings.follows_error && possible.iter().any(|next| next.state == next.before);
+            !settles && self.run.findings.follows_error && possible.iter().any(|next| next.state == next.before);
         let is_change = retries_change || after != before && !may_be_repeated;
         let is_durable = !is_refused && self.recovery.is_durable(self.run.graph.action(request), is_change);
         self.window = if is_durable { after } else { settled.union(&after) };

@@ -21,6 +21,8 @@ pub struct Recovery {
     durable: Vec<Predicate>,
     /// Whether the code gets further requests after it has returned an error of the disk.
     pub continues_after_errors: bool,
+    /// Whether the success of an action that retries or undoes a failed one ends the doubt about that one.
+    pub settles_errors: bool,
     /// Whether its values are then compared, where the model says what they may be.
     pub(super) compares_after_errors: bool,
 }
@@ -47,6 +49,7 @@ impl Recovery {
             restarts: Vec::new(),
             durable: Vec::new(),
             continues_after_errors: true,
+            settles_errors: true,
             compares_after_errors: true,
         }
     }
