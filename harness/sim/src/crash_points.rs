@@ -56,6 +56,7 @@
 //! - a second crash, in the recovery or in the steps that follow it;
 //! - a thread of the code that is overtaken by the others at a change or a sync, which may be slow;
 //! - one or two file operations that fail with `EIO`, or a write that meets a full disk. Return such errors with `?`;
+//! - an action that repeats or undoes a failed one, and must be durable even if it finds nothing to change;
 //! - a failed sync that discards its data, as on Linux;
 //! - a wall clock that is set back during a crash;
 //! - a pause of the caller for up to ten minutes, so that the code's timers fire.
@@ -417,10 +418,12 @@ impl<M, C> CrashTest<M, C> {
     #[track_caller]
     pub fn without(mut self, faults: impl IntoIterator<Item = impl Into<Fault>>) -> Self {
         for excluded in faults.into_iter().map(Into::<Fault>::into) {
-            let kind = excluded.kind();
-            assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
+            if let Fault::Kind(kind) = excluded {
+                assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
+            }
             self.options.faults.excluded.push(excluded);
         }
+        self.recovery.settles_errors = self.options.faults.includes(Fault::RetryOrUndoAfterError);
         self
     }
 

@@ -1,6 +1,6 @@
 //! Crash points of `SQLite`, used as a map. `proofmark-testing` has the tests that need no C library.
 //!
-//! `examples/ordinary-code/DEFECTS.md` explains the three defects that these tests require.
+//! `examples/ordinary-code/DEFECTS.md` explains the defects that these tests require.
 
 #[path = "../../testing/tests/crash_points/report.rs"]
 mod report;
@@ -18,12 +18,12 @@ use std::env;
 /// The creation of the log has the same failure as that of a journal, below.
 #[test]
 fn sqlite_with_its_log_survives_all_other_faults() {
-    let test = test("wal", "FULL").skip_creation();
-    let coverage = test.without([Fault::RetryAfterKill, FaultKind::DiscardingSync.into()]).assert_ok();
+    let test = test("wal", "FULL").skip_creation().without(FINDS_NOTHING_TO_CHANGE);
+    let coverage = test.without([FaultKind::DiscardingSync]).assert_ok();
     assert!(coverage.states > 100 && coverage.second_crash_states > 0 && coverage.failed_calls > 100, "{coverage}");
 }
 
-/// This test and the next exclude further faults only to save time.
+/// This test and the next two exclude further faults only to save time.
 #[test]
 fn sqlite_does_not_sync_a_repeated_change_that_it_finds_done() {
     for (mode, synchronous) in [("wal", "FULL"), ("delete", "EXTRA")] {
@@ -33,8 +33,15 @@ fn sqlite_does_not_sync_a_repeated_change_that_it_finds_done() {
 }
 
 #[test]
+fn sqlite_does_not_store_the_removal_of_a_row_whose_commit_has_failed() {
+    let others = [FaultKind::TornWrite, FaultKind::Kill, FaultKind::FullDisk, FaultKind::DiscardingSync];
+    let parts = ["/map.db-wal: fails with EIO", "Remove(", "`without([Fault::RetryOrUndoAfterError])`"];
+    fails(test("wal", "FULL").skip_creation().without(others), &parts);
+}
+
+#[test]
 fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
-    let test = test("wal", "FULL").skip_creation().all_faults().without([Fault::RetryAfterKill]);
+    let test = test("wal", "FULL").skip_creation().all_faults().without(FINDS_NOTHING_TO_CHANGE);
     let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk];
     fails(test.without(others), &["after a failed call", "/map.db-wal: fails with EIO, and discards the data"]);
 }
@@ -44,7 +51,7 @@ fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
 #[test]
 fn sqlite_with_its_journal_fails_if_it_cannot_open_its_directory() {
     let others = [FaultKind::TornWrite, FaultKind::Kill, FaultKind::WallClockJump, FaultKind::PauseClient];
-    let test = test("delete", "EXTRA").without(others).states_per_point(64);
+    let test = test("delete", "EXTRA").without(others).without(FINDS_NOTHING_TO_CHANGE).states_per_point(64);
     fails(test, &["after a failed call and a crash", "open /: fails with EIO"]);
 }
 
@@ -137,3 +144,6 @@ impl Model for Map {
         Some(next)
     }
 }
+
+/// The faults after which `SQLite` reports a statement as done, and stores nothing.
+const FINDS_NOTHING_TO_CHANGE: [Fault; 2] = [Fault::RetryAfterKill, Fault::RetryOrUndoAfterError];

@@ -34,6 +34,10 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         );
     }
 
+    if let Some((recording, stage)) = failure.settling_action() {
+        let action = stage_name(recording, stage);
+        lines.push(format!("{action} has succeeded, and repeats or undoes an action that has failed. {SETTLING}"));
+    }
     if search.is_hurried {
         lines.push("In this run, background tasks ran only while a call waited, and so fell behind.".to_owned());
     }
@@ -164,6 +168,9 @@ fn exclusion(part: Fault) -> Option<&'static str> {
         Fault::RetryAfterKill => {
             "If a retry may rely on the unsynced data of a killed process, add `without([Fault::RetryAfterKill])`."
         }
+        Fault::RetryOrUndoAfterError => {
+            "If a retry or an undo may leave a failed action in doubt, add `without([Fault::RetryOrUndoAfterError])`."
+        }
     })
 }
 
@@ -232,6 +239,8 @@ const CLOCK_JUMP: &str =
 const DOWNTIME: &str = "A restart takes a second, and the code passes if it takes less. If something expires \
     meanwhile, give it a much longer lifetime in the test, or let it expire in the model's `restart`.";
 const PAIRS_OF_RUNS: u64 = 5;
+const SETTLING: &str = "The code must store that result even if it finds nothing to change, since its files may \
+                        differ from its memory after an error. It may also refuse the request.";
 const OVERTAKEN: &str = "A thread that relies on the overtaken call must wait until that call has returned.";
 const AFTER_DEATH: &str = "An abort or an exit runs no destructors. If the code then holds a lock or an entry in a \
                            `static`, let it panic in this test instead.";

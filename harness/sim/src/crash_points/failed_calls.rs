@@ -4,6 +4,7 @@ use super::failure::{Depth, Next};
 use super::faults::{FailedCall, Fault, Faults};
 use super::host::{Recording, Trial};
 use super::recorder::{LoggedCall, Place, only_reads};
+use super::retries::with_retry;
 use super::search::{Search, Stop};
 use super::states::Effort;
 use crate::util::hash;
@@ -91,22 +92,9 @@ impl Search<'_> {
             };
             self.try_point(&failed, index, effort, next)?;
         }
+        self.try_undos(&failed, key)?;
         Ok(Some(failed))
     }
-}
-
-/// Returns the trial in which the caller repeats the action of a stage, if that has failed and others may follow.
-fn with_retry(failed: &Recording, stage: usize) -> Option<Trial> {
-    let Stage::Perform(action) = failed.log.stages.get(stage)? else { return None };
-    let has_continued = failed.log.stages[stage + 1..].iter().any(|stage| matches!(stage, Stage::Perform(_)));
-    if !has_continued || !failed.ended.errors.contains(&stage) {
-        return None;
-    }
-
-    let mut trial = failed.trial.clone();
-    trial.incarnation.actions.push(action.clone());
-    trial.incarnation.keeps_working = false;
-    Some(trial)
 }
 
 /// Returns the indices of the first calls that succeed after a failed one in the same stage, and may fail too.

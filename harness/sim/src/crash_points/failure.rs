@@ -161,7 +161,21 @@ impl Failure {
         if self.crashes.iter().any(|crash| crash.next == Next::RetryChange) {
             faults.push(Fault::RetryAfterKill);
         }
+        if self.settling_action().is_some() {
+            faults.push(Fault::RetryOrUndoAfterError);
+        }
         PARTS.into_iter().filter(|part| faults.contains(part)).collect()
+    }
+
+    /// Returns the stage of an action that has repeated or undone a failed one, if a later crash has left wrong data.
+    pub(super) fn settling_action(&self) -> Option<(&Recording, usize)> {
+        if self.symptom().rule != Rule::Agreement {
+            return None;
+        }
+        self.crashes.iter().find_map(|crash| {
+            let stage = crash.recording.ended.settling.iter().find(|&&stage| stage < crash.point().stage)?;
+            Some((&*crash.recording, *stage))
+        })
     }
 
     pub(super) fn recordings(&self) -> impl Iterator<Item = &Arc<Recording>> {

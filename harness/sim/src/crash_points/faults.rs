@@ -19,6 +19,9 @@ pub enum Fault {
     SecondFailedCall,
     /// The caller repeats a change that a kill has interrupted, and then the power fails. This is a part of `Kill`.
     RetryAfterKill,
+    /// The caller repeats or undoes an action that has failed, and then a crash follows. Without this, such an action
+    /// may find nothing to change and leave the failed one in doubt. It can follow each kind of failed or slow call.
+    RetryOrUndoAfterError,
 }
 
 /// The user's choice of faults.
@@ -42,12 +45,13 @@ pub(super) struct FailedCall {
 }
 
 impl Fault {
-    /// Returns the kind that it belongs to.
-    pub(super) fn kind(self) -> FaultKind {
+    /// Returns the kind whose exclusion also excludes it, if there is one.
+    fn kind(self) -> Option<FaultKind> {
         match self {
-            Self::Kind(kind) => kind,
-            Self::FailingStat | Self::FailingListing | Self::SecondFailedCall => FaultKind::FailingDisk,
-            Self::RetryAfterKill => FaultKind::Kill,
+            Self::Kind(kind) => Some(kind),
+            Self::FailingStat | Self::FailingListing | Self::SecondFailedCall => Some(FaultKind::FailingDisk),
+            Self::RetryAfterKill => Some(FaultKind::Kill),
+            Self::RetryOrUndoAfterError => None,
         }
     }
 
@@ -73,10 +77,10 @@ impl Faults {
         let fault = fault.into();
         let kind = fault.kind();
         // A sync that discards its data fails with `EIO`, which code without a failing disk need not expect.
-        if kind == FaultKind::DiscardingSync && !self.asks_for_all && !self.includes(FaultKind::FailingDisk) {
+        if kind == Some(FaultKind::DiscardingSync) && !self.asks_for_all && !self.includes(FaultKind::FailingDisk) {
             return false;
         }
-        !self.excluded.contains(&fault) && !self.excluded.contains(&kind.into())
+        !self.excluded.contains(&fault) && kind.is_none_or(|kind| !self.excluded.contains(&kind.into()))
     }
 
     /// Returns whether a kind of fault is injected into a call.
@@ -142,5 +146,10 @@ pub(super) const KINDS: [FaultKind; 8] = [
     FaultKind::PauseClient,
 ];
 /// The parts of those kinds that a test can exclude alone.
-pub(super) const PARTS: [Fault; 4] =
-    [Fault::FailingStat, Fault::FailingListing, Fault::SecondFailedCall, Fault::RetryAfterKill];
+pub(super) const PARTS: [Fault; 5] = [
+    Fault::FailingStat,
+    Fault::FailingListing,
+    Fault::SecondFailedCall,
+    Fault::RetryAfterKill,
+    Fault::RetryOrUndoAfterError,
+];

@@ -1,8 +1,11 @@
-//! Repeats an interrupted action after the recovery.
+//! Follows an interrupted or a failed action with those that may find nothing to do.
 //!
 //! The further steps after a crash prefer actions that change the model's state. So they omit one such as a compaction,
 //! which is the only one that meets the files that its interrupted attempt has left. They also omit a change that the
 //! recovered code already shows. After a kill, that change may be unsynced, and a retry may report it as done.
+//!
+//! A failed action leaves the same doubt, but the code may then show either state, whichever its files have. So both a
+//! retry and an action that undoes the failed one may find nothing to change.
 
 use super::failure::{Crash, Next};
 use super::faults::Fault;
@@ -10,6 +13,7 @@ use super::host::{Recording, Trial};
 use super::recorder::Place;
 use super::search::{Search, Stop};
 use super::states::Effort;
+use crate::util::hash;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
 use std::sync::Arc;
@@ -50,6 +54,44 @@ impl Search<'_> {
         }
         Ok(())
     }
+
+    /// Repeats a run with each way to undo its failed action, and crashes afterwards. `key` is that of the run's test.
+    pub(super) fn try_undos(&self, failed: &Recording, key: u64) -> Result<(), Stop> {
+        for (number, undo) in failed.ended.undos.iter().enumerate() {
+            let mut trial = failed.trial.clone();
+            trial.incarnation.actions = failed.actions_until(undo.stage);
+            trial.incarnation.actions.extend_from_slice(&undo.actions);
+            // A further change could overwrite what the failed action has left.
+            trial.incarnation.keeps_working = false;
+            let undone = match self.record(&trial) {
+                Err(stop) if self.skips_as_known(hash((key, "undo", number)), &stop) => continue,
+                result => result?,
+            };
+
+            let Some(&stage) = undone.ended.settling.last() else { continue };
+            // The last point follows the drop, which may write a buffer that the failed action has filled.
+            for (index, point) in undone.log.points.iter().enumerate() {
+                if point.stage > stage && point.place == Place::Idle {
+                    self.try_point(&undone, index, Effort::NONE, Next::Compare)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the trial in which the caller repeats the action of a stage, if that has failed and others may follow.
+pub(super) fn with_retry(failed: &Recording, stage: usize) -> Option<Trial> {
+    let Stage::Perform(action) = failed.log.stages.get(stage)? else { return None };
+    let has_continued = failed.log.stages[stage + 1..].iter().any(|stage| matches!(stage, Stage::Perform(_)));
+    if !has_continued || !failed.ended.errors.contains(&stage) {
+        return None;
+    }
+
+    let mut trial = failed.trial.clone();
+    trial.incarnation.actions.push(action.clone());
+    trial.incarnation.keeps_working = false;
+    Some(trial)
 }
 
 /// Returns the action that is to be repeated after a crash.

@@ -19,6 +19,7 @@ mod stored;
 mod stores;
 mod threads;
 mod timers;
+mod undos;
 mod warnings;
 
 use log::{Action, Bug, Endless, Log, Register};

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// The stores do not handle errors, and a crash that loses all changes or none shows their bugs.
+/// Most stores do not handle errors, and a crash that loses all changes or none shows their bugs.
 const OTHER_FAULTS: [FaultKind; 6] = [
     FaultKind::FailingDisk,
     FaultKind::FullDisk,
@@ -91,6 +91,28 @@ fn a_batch_must_be_atomic() {
         .get(|tree, key| Ok(tree.get(key).cloned()))
         .configure(short);
     fails(one_by_one.reopen(load).without(OTHER_FAULTS), &["Map diverges: after ", "Batch(["]);
+}
+
+#[test]
+fn a_remove_must_undo_a_failed_put() {
+    let store = |tree: &mut Tree, next: Tree| save(&next).and_then(|()| sync_directory()).map(|()| *tree = next);
+    let skips_absent_keys = Map::new(load)
+        .key_sizes(1..=1)
+        .value_sizes(1..=1)
+        .put(move |tree, key, value| {
+            let mut next = tree.clone();
+            next.insert(key.to_vec(), value.to_vec());
+            Ok(store(tree, next)?)
+        })
+        .remove(move |tree, key| {
+            let mut next = tree.clone();
+            if next.remove(key).is_some() { Ok(store(tree, next)?) } else { Ok(()) }
+        })
+        .get(|tree, key| Ok(tree.get(key).cloned()))
+        .configure(|driver| short(driver).sample(4));
+    let others = OTHER_FAULTS.into_iter().filter(|&kind| kind != FaultKind::FailingDisk);
+    let test = skips_absent_keys.reopen(load).without(others);
+    fails(test, &["Map diverges: after a failed call", "Put(", "which fails", "Remove(", "RetryOrUndoAfterError"]);
 }
 
 #[test]
