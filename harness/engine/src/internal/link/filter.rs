@@ -23,6 +23,7 @@ pub(crate) struct Filter<'a> {
 
 /// The outcome of comparisons.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Findings {
     /// The first comparison that has failed.
     pub(super) mismatch: Option<Mismatch>,
