@@ -73,34 +73,48 @@
 //! code performs each run of the tour once, and the disk is copied before each change and sync. Each state that a crash
 //! may leave of a copy is then opened by a new process.
 
-mod advice;
-mod causes;
-mod coverage;
-mod events;
-mod failed_calls;
-mod failure;
+// The plan: the faults, the passes that inject them, and the order in which those visit the runs.
 mod faults;
-mod gaps;
-mod groups;
-mod host;
-mod limits;
 mod long_walk;
-mod lossless;
-mod output;
-mod overtaking;
-mod page;
-mod pins;
-mod process_ids;
-mod recorder;
-mod report;
-mod retries;
+mod passes;
 mod schedule;
+mod test;
+
+// One run of the code, and its record.
+mod host;
+mod recorder;
+
+// A crash, the recovery and the comparison. `search` has those steps in their order.
+mod limits;
 mod search;
+mod states;
+mod tally;
+
+// The other faults.
+mod failed_calls;
+mod overtaking;
+mod restarts;
+mod retries;
+mod timers;
+
+// A failure: its cause, its smallest form, and the search for further ones.
+mod causes;
+mod failure;
+mod groups;
+mod lossless;
+mod process_ids;
 mod severity;
 mod shrink;
-mod states;
-mod test;
-mod timers;
+
+// The result.
+mod advice;
+mod coverage;
+mod events;
+mod gaps;
+mod output;
+mod page;
+mod pins;
+mod report;
 
 pub use coverage::Coverage;
 pub use faults::Fault;

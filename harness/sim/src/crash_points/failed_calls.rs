@@ -3,6 +3,7 @@
 use super::failure::{Depth, Next};
 use super::faults::{FailedCall, Fault, Faults};
 use super::host::{Recording, Trial};
+use super::passes::Target;
 use super::recorder::{LoggedCall, Place, only_reads};
 use super::retries::with_retry;
 use super::search::{Search, Stop};
@@ -95,6 +96,13 @@ impl Search<'_> {
         self.try_undos(&failed, key)?;
         Ok(Some(failed))
     }
+}
+
+/// Returns the calls of a run that may fail, from a stage on.
+pub(super) fn targets(run: &Recording, first_stage: usize) -> Vec<Target> {
+    let calls = &run.log.calls;
+    let is_due = |&call: &usize| calls[call].stage >= first_stage && !calls[call].is_of_comparison;
+    (0..calls.len()).filter(is_due).map(Target::Call).collect()
 }
 
 /// Returns the indices of the first calls that succeed after a failed one in the same stage, and may fail too.

@@ -89,12 +89,6 @@ impl Faults {
         applies(kind, call) && self.includes(fault)
     }
 
-    pub(super) fn fails_calls(&self) -> bool {
-        [FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::DiscardingSync]
-            .into_iter()
-            .any(|kind| self.includes(kind))
-    }
-
     /// Returns the faults of the call with this index.
     pub(super) fn of_call(&self, index: usize, call: &Call) -> Vec<FailedCall> {
         let mut faults = Vec::new();

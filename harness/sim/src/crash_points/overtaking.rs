@@ -5,6 +5,7 @@
 
 use super::failure::Next;
 use super::host::{Recording, Trial};
+use super::passes::Target;
 use super::recorder::{Chance, FIRST_ACTION, Place};
 use super::search::{Search, Stop};
 use super::states::Effort;
@@ -64,5 +65,12 @@ impl Search<'_> {
     }
 }
 
+/// Returns the chances of a run whose overtaking lasts until a stage, or begins later.
+pub(super) fn targets(run: &Recording, first_stage: usize) -> Vec<Target> {
+    let chances = &run.log.chances;
+    let is_late = |&chance: &usize| chances[chance].stage + LATER_STAGES >= first_stage;
+    (0..chances.len()).filter(is_late).map(Target::Chance).collect()
+}
+
 /// Two actions with their comparisons: one overtakes the thread, and one follows after that has caught up.
-pub(super) const LATER_STAGES: usize = 4;
+const LATER_STAGES: usize = 4;

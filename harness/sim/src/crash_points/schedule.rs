@@ -4,12 +4,13 @@
 //! may be cut short works in rounds. A round gives each pass a random share of each run, and the next doubles it.
 
 use super::host::Recording;
+use super::passes::{Pass, Target};
 use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
-use super::search::{Pass, Stop, Target};
+use super::search::Stop;
 use super::test::Test;
 use proofmark_base::progress;
 use proofmark_engine::internal::link::Path;
-use proofmark_scenario::{FaultKind, Rng};
+use proofmark_scenario::Rng;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -152,7 +153,7 @@ impl Test<'_> {
             targets.swap(index, rng.below(index as u64 + 1) as usize);
         }
         let growth = 2_u32.saturating_pow(round);
-        let share = first_share(self.search.pass).saturating_mul(growth as usize);
+        let share = self.search.pass.plan().first_share.saturating_mul(growth as usize);
         let due = targets.len().min(share);
         let earlier = if round == 0 { 0 } else { due.min(share / 2) };
         if self.max_targets.is_some_and(|limit| *tried >= limit) && due > earlier {
@@ -220,25 +221,7 @@ impl Test<'_> {
     }
 
     pub(super) fn passes(&self) -> Vec<Pass> {
-        let faults = &self.search.options.faults;
-        let mut passes = vec![
-            Pass::CleanRestarts,
-            Pass::Crashes,
-            Pass::LaterSteps,
-            Pass::StepsAfterRestarts,
-            Pass::SecondCrashes,
-            Pass::Overtaking,
-        ];
-        if faults.fails_calls() {
-            passes.push(Pass::FailedCalls);
-        }
-        if faults.includes(FaultKind::WallClockJump) {
-            passes.push(Pass::ClockJumps);
-        }
-        if faults.includes(FaultKind::PauseClient) {
-            passes.push(Pass::Pauses);
-        }
-        passes
+        Pass::all_for(&self.search.options.faults)
     }
 
     fn note_progress(&self, index: usize, runs: usize) {
@@ -246,7 +229,7 @@ impl Test<'_> {
             return;
         }
         let name = &self.search.link.link().name;
-        let activity = format!("trying {} in run {} of {runs}", label(self.search.pass), index + 1);
+        let activity = format!("trying {} in run {} of {runs}", self.search.pass.plan().label, index + 1);
         let text = match self.groups.first() {
             Some(group) => format!("diverges: {}; {activity} for further failures", group.headline),
             None => activity,
@@ -264,30 +247,6 @@ fn from_both_ends(runs: Vec<Run>) -> Vec<Run> {
         mixed.extend(runs.next_back());
     }
     mixed
-}
-
-/// Returns the number of targets of each run that a pass tries in the first round. Cheap passes get more.
-fn first_share(pass: Pass) -> usize {
-    match pass {
-        Pass::StepsAfterRestarts => 32,
-        Pass::Crashes => 8,
-        Pass::FailedCalls => 4,
-        _ => 2,
-    }
-}
-
-pub(super) fn label(pass: Pass) -> &'static str {
-    match pass {
-        Pass::CleanRestarts => "clean restarts",
-        Pass::Crashes => "crashes",
-        Pass::LaterSteps => "further steps after each crash",
-        Pass::StepsAfterRestarts => "further steps after each restart",
-        Pass::SecondCrashes => "crashes in the recovery",
-        Pass::Overtaking => "overtaken threads",
-        Pass::FailedCalls => "failed calls",
-        Pass::ClockJumps => "clock jumps",
-        Pass::Pauses => "pauses of the caller",
-    }
 }
 
 /// In the first round, a pass may spend one of this many slices of the time on a run.

@@ -2,8 +2,9 @@
 
 use super::causes::{cause_of_error, causes};
 use super::failure::Failure;
+use super::passes::Pass;
 use super::recorder::FIRST_ACTION;
-use super::search::{Pass, Search, Stop};
+use super::search::{Search, Stop};
 use proofmark_check::shrink::{self, Attempt, Schedule};
 use proofmark_engine::internal::link::{Path, Rule};
 use std::time::Instant;

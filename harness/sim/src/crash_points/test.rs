@@ -5,9 +5,10 @@ use super::gaps::{
 };
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
+use super::passes::Pass;
 use super::pins::{self, Given};
-use super::schedule::{Run, label};
-use super::search::{Pass, Search, Stop};
+use super::schedule::Run;
+use super::search::{Search, Stop};
 use super::{Coverage, Options, process_ids};
 use crate::campaign::gaps::{of_discarded_writes, of_machine};
 use crate::campaign::statics;
@@ -159,7 +160,7 @@ pub(super) struct Test<'a> {
     pub(super) late_runs: Option<Vec<Run>>,
     /// The user's time limit.
     pub(super) timeout: Option<Duration>,
-    /// Limit of the [targets](super::search::Target). Unlike that of recoveries, their number does not depend on threads.
+    /// Limit of the [targets](super::passes::Target). Unlike that of recoveries, their number does not depend on threads.
     pub(super) max_targets: Option<usize>,
     /// The end of the test's time. The search has earlier deadlines for parts of its work.
     pub(super) deadline: Option<Instant>,
@@ -245,7 +246,7 @@ impl Test<'_> {
             coverage.reservations.push(format!("these are the faults that fitted into its `time_limit` of {limit}"));
             return Ok(None);
         }
-        let labels: Vec<_> = untried.into_iter().map(label).collect();
+        let labels: Vec<_> = untried.into_iter().map(|pass| pass.plan().label).collect();
         Ok(Some(UNTRIED_FAULTS.gap(format!("{reason} before it tried {}", labels.join(", ")))))
     }
 
@@ -278,7 +279,7 @@ impl Test<'_> {
 
     /// Returns whether the model does not say what some crash may leave, although no action has failed.
     fn is_partly_judged(&self) -> bool {
-        lock(&self.search.tally).undecided_passes.iter().any(|pass| !PASSES_WITH_ERRORS.contains(pass))
+        lock(&self.search.tally).undecided_passes.iter().any(|pass| !pass.plan().fails_actions)
     }
 
     /// Tries the faults of `PROOFMARK_PIN`, which is the first path: first for its own cause, and then for any.
@@ -351,8 +352,6 @@ impl Test<'_> {
     }
 }
 
-/// The passes in which an action may fail, and leave the model's state in doubt.
-const PASSES_WITH_ERRORS: [Pass; 2] = [Pass::Overtaking, Pass::FailedCalls];
 const TIME_TO_SHRINK: Duration = Duration::from_secs(15);
 const UNDECIDED: &str = "it skipped crash points at which the model cannot restart, or has left its boundary";
 const IN_DOUBT: &str = "after some failed calls, the model's state was in doubt and later steps were not judged";

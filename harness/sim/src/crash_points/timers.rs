@@ -4,6 +4,7 @@
 
 use super::failure::Next;
 use super::host::Recording;
+use super::passes::Target;
 use super::recorder::Place;
 use super::search::{Search, Stop};
 use crate::util::hash;
@@ -100,13 +101,13 @@ impl Search<'_> {
 }
 
 /// Returns the stages that follow each of a run's first actions, and its last one.
-pub(super) fn stages_before_pauses(run: &Recording, first_stage: usize) -> Vec<usize> {
+pub(super) fn targets(run: &Recording, first_stage: usize) -> Vec<Target> {
     let stages = &run.log.stages;
     let mut idle: Vec<_> = (first_stage..stages.len()).filter(|&stage| stages[stage] == Stage::Agree).collect();
     if idle.len() > EARLY_PAUSES {
         idle.drain(EARLY_PAUSES..idle.len() - 1);
     }
-    idle
+    idle.into_iter().map(Target::Pause).collect()
 }
 
 fn changes_file_in_pause(recording: &Recording) -> bool {
