@@ -35,7 +35,7 @@ fn sqlite_does_not_sync_a_repeated_change_that_it_finds_done() {
 #[test]
 fn sqlite_does_not_store_the_removal_of_a_row_whose_commit_has_failed() {
     let others = [FaultKind::TornWrite, FaultKind::Kill, FaultKind::FullDisk, FaultKind::DiscardingSync];
-    let parts = ["/map.db-wal: fails with EIO", "Remove(", "`without([Fault::RetryOrUndoAfterError])`"];
+    let parts = ["Put(", "which fails", "fails with EIO", "Remove(", "`without([Fault::RetryOrUndoAfterError])`"];
     fails(test("wal", "FULL").skip_creation().without(others), &parts);
 }
 

@@ -1,7 +1,7 @@
 //! The passes of a search, as one table.
 //!
-//! A pass visits all runs without faults. Its [`Plan`] says where it injects its first fault, which states of the disk a
-//! crash there leaves, and what the recovered code does next. The search follows that plan, and is the same for all.
+//! A pass visits all runs without faults. Its [`Plan`] says where it injects its first fault, which states of the disk
+//! a crash there leaves, and what the recovered code does next. The search follows that plan, and is the same for all.
 
 use super::Coverage;
 use super::failure::{Depth, Next};

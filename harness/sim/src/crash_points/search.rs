@@ -7,9 +7,9 @@
 //!    states that the model allows at the crash point.
 //! 5. **Go on.** That trial is recorded too, so it can get a further fault, which leads back to step 3.
 //!
-//! Each test of a state has a key, from which its seed follows, and is [remembered](super::tally) once it has passed. So
-//! the first crashes do not depend on which thread reaches a state first. The sample of second crashes can: disks with
-//! equal files may differ in the order of their inodes and their unsynced changes.
+//! Each test of a state has a key, from which its seed follows, and is [remembered](super::tally) once it has passed.
+//! So the first crashes do not depend on which thread reaches a state first. The sample of second crashes can: disks
+//! with equal files may differ in the order of their inodes and their unsynced changes.
 
 use super::failure::{Crash, Depth, Failure, Next};
 use super::groups::Filter;
