@@ -56,6 +56,7 @@
 //! - a second crash, in the recovery or in the steps that follow it;
 //! - a thread of the code that is overtaken by the others at a change or a sync, which may be slow;
 //! - one or two file operations that fail with `EIO`, or a write that meets a full disk. Return such errors with `?`;
+//! - an action that repeats or undoes a failed one, and must be durable even if it finds nothing to change;
 //! - a failed sync that discards its data, as on Linux;
 //! - a wall clock that is set back during a crash;
 //! - a pause of the caller for up to ten minutes, so that the code's timers fire.
@@ -72,34 +73,48 @@
 //! code performs each run of the tour once, and the disk is copied before each change and sync. Each state that a crash
 //! may leave of a copy is then opened by a new process.
 
-mod advice;
-mod causes;
-mod coverage;
-mod events;
-mod failed_calls;
-mod failure;
+// The plan: the faults, the passes that inject them, and the order in which those visit the runs.
 mod faults;
-mod gaps;
-mod groups;
-mod host;
-mod limits;
 mod long_walk;
-mod lossless;
-mod output;
-mod overtaking;
-mod page;
-mod pins;
-mod process_ids;
-mod recorder;
-mod report;
-mod retries;
+mod passes;
 mod schedule;
+mod test;
+
+// One run of the code, and its record.
+mod host;
+mod recorder;
+
+// A crash, the recovery and the comparison. `search` has those steps in their order.
+mod limits;
 mod search;
+mod states;
+mod tally;
+
+// The other faults.
+mod failed_calls;
+mod overtaking;
+mod restarts;
+mod retries;
+mod timers;
+
+// A failure: its cause, its smallest form, and the search for further ones.
+mod causes;
+mod failure;
+mod groups;
+mod lossless;
+mod process_ids;
 mod severity;
 mod shrink;
-mod states;
-mod test;
-mod timers;
+
+// The result.
+mod advice;
+mod coverage;
+mod events;
+mod gaps;
+mod output;
+mod page;
+mod pins;
+mod report;
 
 pub use coverage::Coverage;
 pub use faults::Fault;
@@ -417,10 +432,12 @@ impl<M, C> CrashTest<M, C> {
     #[track_caller]
     pub fn without(mut self, faults: impl IntoIterator<Item = impl Into<Fault>>) -> Self {
         for excluded in faults.into_iter().map(Into::<Fault>::into) {
-            let kind = excluded.kind();
-            assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
+            if let Fault::Kind(kind) = excluded {
+                assert!(KINDS.contains(&kind), "a crash-point test can exclude only {KINDS:?}, not {kind:?}");
+            }
             self.options.faults.excluded.push(excluded);
         }
+        self.recovery.settles_errors = self.options.faults.includes(Fault::RetryOrUndoAfterError);
         self
     }
 

@@ -3,7 +3,9 @@
 use super::failure::{Depth, Next};
 use super::faults::{FailedCall, Fault, Faults};
 use super::host::{Recording, Trial};
+use super::passes::Target;
 use super::recorder::{LoggedCall, Place, only_reads};
+use super::retries::with_retry;
 use super::search::{Search, Stop};
 use super::states::Effort;
 use crate::util::hash;
@@ -91,22 +93,16 @@ impl Search<'_> {
             };
             self.try_point(&failed, index, effort, next)?;
         }
+        self.try_undos(&failed, key)?;
         Ok(Some(failed))
     }
 }
 
-/// Returns the trial in which the caller repeats the action of a stage, if that has failed and others may follow.
-fn with_retry(failed: &Recording, stage: usize) -> Option<Trial> {
-    let Stage::Perform(action) = failed.log.stages.get(stage)? else { return None };
-    let has_continued = failed.log.stages[stage + 1..].iter().any(|stage| matches!(stage, Stage::Perform(_)));
-    if !has_continued || !failed.ended.errors.contains(&stage) {
-        return None;
-    }
-
-    let mut trial = failed.trial.clone();
-    trial.incarnation.actions.push(action.clone());
-    trial.incarnation.keeps_working = false;
-    Some(trial)
+/// Returns the calls of a run that may fail, from a stage on.
+pub(super) fn targets(run: &Recording, first_stage: usize) -> Vec<Target> {
+    let calls = &run.log.calls;
+    let is_due = |&call: &usize| calls[call].stage >= first_stage && !calls[call].is_of_comparison;
+    (0..calls.len()).filter(is_due).map(Target::Call).collect()
 }
 
 /// Returns the indices of the first calls that succeed after a failed one in the same stage, and may fail too.
