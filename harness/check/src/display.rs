@@ -1,4 +1,5 @@
-//! Numbers and states as text.
+//! Numbers and states as text, and the tokenizer of `Debug` text.
 
+pub mod debug_tokens;
 pub mod state_text;
 pub mod text;

@@ -15,7 +15,7 @@
 //! | Group | Content | Public modules |
 //! | --- | --- | --- |
 //! | `runtime` | the memory, threads, panics and output files of the process | [`memory`], [`panics`] |
-//! | `display` | numbers and states as text | [`text`], [`state_text`] |
+//! | `display` | numbers and states as text, and the tokenizer of `Debug` text | [`text`], [`state_text`] |
 //! | `collections` | sets that compare their values with `==` | [`distinct`], [`intern`] |
 //! | `control` | options, limits and progress | |
 //! | `results` | outcomes and verdicts | [`verdict`], [`counterexample_file`], [`source_location`], [`steps_text`] |
@@ -73,6 +73,7 @@ pub mod internal {
     pub use crate::actors::query::check_actors;
     pub use crate::check::check_as;
     pub use crate::control::MemoryLimit;
+    pub use crate::display::debug_tokens;
     pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
     pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
     pub use crate::paths::cover::{Path, cover, cover_lazily};

@@ -1,5 +1,7 @@
 //! Explanations of counterexamples, rewritten for people.
 
+use proofmark_check::internal::debug_tokens::{Kind, SingleQuotes, tokens};
+
 /// Splits the explanation of a divergence into its reason, which starts with the broken rule, and the state of the
 /// specification, which can be long. Stored files and JSON keep the explanation as it is.
 pub fn reason_and_state(explanation: &str) -> (String, Option<&str>) {
@@ -67,23 +69,24 @@ fn history(explanation: &str) -> Option<String> {
 
 /// Splits `Debug` text at the commas outside brackets and strings.
 fn split_at_commas(text: &str) -> Vec<&str> {
-    let (mut parts, mut start, mut depth) = (Vec::new(), 0, 0_usize);
-    let (mut in_string, mut is_escaped) = (false, false);
-    for (at, c) in text.char_indices() {
-        match c {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = true,
-            '"' => in_string = !in_string,
-            _ if in_string => {}
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth = depth.saturating_sub(1),
-            ',' if depth == 0 => {
-                parts.push(text[start..at].trim_start());
-                start = at + 1;
-            }
-            _ => {}
+    let (mut parts, mut start) = (Vec::new(), 0);
+    for token in tokens(text, SingleQuotes::Character) {
+        if token.kind == Kind::Comma && token.depth == 0 {
+            parts.push(text[start..token.start].trim_start());
+            start = token.end();
         }
     }
     parts.push(text[start..].trim_start());
     parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::split_at_commas;
+
+    #[test]
+    fn brackets_and_quotes_in_literals_do_not_join_operations() {
+        let operations = ["Put('(', 1)", r#"Put('"', "a, \"b")"#, "Bob's turn", "Ann's turn"];
+        assert_eq!(split_at_commas(&operations.join(", ")), operations);
+    }
 }

@@ -9,6 +9,7 @@ use crate::Subject;
 use proofmark_check::AnyModel;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::distinct::Distinct;
+use proofmark_check::internal::debug_tokens::{Kind, SingleQuotes, tokens};
 use proofmark_check::text::count;
 use proofmark_vocabulary::{Describe, Model};
 
@@ -108,21 +109,22 @@ fn missing_action(model: &AnyModel, saved: &Saved) -> Option<Status> {
 /// those unreachable, such as the term in a message.
 fn without_data(words: &str) -> String {
     let mut kept = String::new();
-    let mut is_in_string = false;
     let mut open_lists = 0_usize;
     // An action may be just a string, which is then its name.
-    let mut letters = words.strip_prefix('"').unwrap_or(words).chars();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '"' => is_in_string = !is_in_string,
-            '\\' if is_in_string => _ = letters.next(),
-            _ if is_in_string => {}
-            '[' => open_lists += 1,
-            ']' => open_lists = open_lists.saturating_sub(1),
-            _ if open_lists > 0 => {}
-            // The digit in a name such as `Phase1` is no argument.
-            '0'..='9' | '-' if !kept.ends_with(char::is_alphanumeric) => {}
-            _ => kept.push(letter),
+    for token in tokens(words.strip_prefix('"').unwrap_or(words), SingleQuotes::Character) {
+        match token.text {
+            _ if token.kind == Kind::UnclosedQuote => break,
+            "[" => open_lists += 1,
+            "]" => open_lists = open_lists.saturating_sub(1),
+            text if open_lists > 0 || text.starts_with('"') => {}
+            text => {
+                for letter in text.chars() {
+                    // The digit in a name such as `Phase1` is no argument.
+                    if !matches!(letter, '0'..='9' | '-') || kept.ends_with(char::is_alphanumeric) {
+                        kept.push(letter);
+                    }
+                }
+            }
         }
     }
     kept

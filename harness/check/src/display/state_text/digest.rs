@@ -1,7 +1,10 @@
 //! A hash of a value's `Debug` text that ignores the order within sets and maps.
+//!
+//! A search may compute it for each state. No stored file contains it.
 
+use crate::display::debug_tokens::{SingleQuotes, brackets_and_commas};
 use foldhash::quality::FixedState;
-use std::fmt::Debug;
+use std::fmt::{Debug, Write as _};
 use std::hash::BuildHasher;
 
 /// A pair of brackets that is open.
@@ -17,61 +20,44 @@ struct Group {
 
 /// Returns a hash of the text that `{:?}` writes. It is the same on every run, and in any order of a `HashSet`.
 pub(crate) fn digest(value: &(impl Debug + ?Sized)) -> u64 {
-    of_text(format!("{value:?}").as_bytes())
+    // `format!` would start with no room, and move the text each time that it doubles.
+    let mut text = String::with_capacity(USUAL_TEXT_BYTES);
+    write!(text, "{value:?}").expect("a `Debug` implementation returned an error");
+    of_text(&text)
 }
 
-fn of_text(text: &[u8]) -> u64 {
+fn of_text(text: &str) -> u64 {
+    // Two apostrophes must not join the members of a set, whose order would then count.
+    let marks = brackets_and_commas(text, SingleQuotes::Character);
+    let text = text.as_bytes();
     let (mut outer, mut group) = (Vec::new(), Group::default());
-    let (mut start, mut at) = (0, 0);
-    while let Some(&byte) = text.get(at) {
-        let before = &text[start..at];
-        at += 1;
-        match byte {
-            b'"' | b'\'' => {
-                at += literal_length(byte, &text[at..]);
-                continue;
-            }
+    // The text before this offset has been hashed.
+    let mut start = 0;
+    for (at, mark) in marks {
+        let mut end = at + 1;
+        match mark {
             b'{' | b'[' | b'(' => {
-                group.add(&text[start..at]);
-                outer.push(std::mem::replace(&mut group, Group { is_unordered: byte == b'{', ..Group::default() }));
+                group.add(&text[start..end]);
+                outer.push(std::mem::replace(&mut group, Group { is_unordered: mark == b'{', ..Group::default() }));
             }
             b',' if group.is_unordered => {
-                group.end_member(before);
+                group.end_member(&text[start..at]);
                 // The first member of a set has no space before it, and the others have.
-                at += usize::from(text.get(at) == Some(&b' '));
+                end += usize::from(text.get(end) == Some(&b' '));
             }
             b'}' | b']' | b')' => {
                 let Some(parent) = outer.pop() else { continue };
-                group.end_member(before);
+                group.end_member(&text[start..at]);
                 let members = std::mem::replace(&mut group, parent).members;
                 group.add(&members.to_le_bytes());
             }
             _ => continue,
         }
-        start = at;
+        start = end;
     }
     group.end_member(&text[start..]);
     // A hand-written text may leave brackets open.
     outer.iter().fold(group.members, |all, open| HASH.hash_one((all, open.members, open.current)))
-}
-
-/// Returns the length of the rest of a string or a character, which may contain brackets; 0 for a lone quote.
-fn literal_length(quote: u8, rest: &[u8]) -> usize {
-    if quote == b'\'' {
-        return match rest {
-            [b'\\', _, b'\'', ..] => 3,
-            [_, b'\'', ..] => 2,
-            _ => 0,
-        };
-    }
-    let mut at = 0;
-    while let Some(&byte) = rest.get(at) {
-        at += if byte == b'\\' { 2 } else { 1 };
-        if byte == quote {
-            return at;
-        }
-    }
-    0
 }
 
 impl Group {
@@ -85,6 +71,7 @@ impl Group {
     }
 }
 
+const USUAL_TEXT_BYTES: usize = 512;
 const HASH: FixedState = FixedState::with_seed(0x1319_8a2e_0370_7344);
 
 #[cfg(test)]
@@ -124,8 +111,13 @@ mod tests {
 
         #[test]
         fn a_hand_written_text_counts_to_its_end(text in r#"[\[\]{}(),'"\\ a]{0,12}"#) {
-            prop_assert_ne!(of_text(format!("{text}x").as_bytes()), of_text(format!("{text}y").as_bytes()));
+            prop_assert_ne!(of_text(&format!("{text}x")), of_text(&format!("{text}y")));
         }
+    }
+
+    #[test]
+    fn apostrophes_do_not_hide_the_members_of_a_set() {
+        assert_eq!(of_text("{Ann's, Bob's}"), of_text("{Bob's, Ann's}"));
     }
 
     #[test]

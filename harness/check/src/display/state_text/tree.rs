@@ -1,5 +1,9 @@
 //! A value, read from the text that `{:#?}` writes of it.
+//!
+//! Lines and their indentation give the structure, so a hand-written `Debug` may write anything within one line. Stored
+//! counterexamples contain the result, and their IDs depend on it, so the reading of a text must not change.
 
+use crate::display::debug_tokens::{Kind, SingleQuotes, tokens};
 use std::cmp::Ordering;
 use std::fmt;
 use std::str::Split;
@@ -113,32 +117,10 @@ fn read_part<'a>(open: &str, text: &'a str, depth: usize, lines: &mut Split<'a, 
 
 /// Returns where the key of a map's entry ends if it is on one line: at the first `: ` outside strings and brackets.
 fn end_of_key(text: &str) -> Option<usize> {
-    let (mut at, mut open) = (0, 0_usize);
-    while let Some(c) = text[at..].chars().next() {
-        match c {
-            '"' | '\'' => at += end_of_literal(&text[at..], c)?,
-            ':' if open == 0 && text[at..].starts_with(": ") => return Some(at),
-            _ => {
-                open = match c {
-                    '(' | '[' | '{' => open + 1,
-                    ')' | ']' | '}' => open.saturating_sub(1),
-                    _ => open,
-                };
-                at += c.len_utf8();
-            }
-        }
-    }
-    None
-}
-
-/// Returns the length of the string or character at the start of a text, with its quotes.
-fn end_of_literal(text: &str, quote: char) -> Option<usize> {
-    let mut is_escaped = true;
-    for (at, c) in text.char_indices() {
-        match c {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = true,
-            c if c == quote => return Some(at + 1),
+    for token in tokens(text, SingleQuotes::String) {
+        match token.kind {
+            Kind::Colon if token.depth == 0 && text[token.end()..].starts_with(' ') => return Some(token.start),
+            Kind::UnclosedQuote => return None,
             _ => {}
         }
     }

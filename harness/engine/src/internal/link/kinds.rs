@@ -3,6 +3,7 @@
 //! An action has one outer kind, and a *nested* kind for each variant or struct inside it. `Client(0, Put(Some(1)))` has
 //! the outer kind `Client`, and the nested kinds `Client Put` and `Client Put Some`.
 
+use proofmark_check::internal::debug_tokens::{self, SingleQuotes, is_in_word};
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_vocabulary::Describe;
 use std::fmt::{self, Write as _};
@@ -88,30 +89,22 @@ fn first_name(text: &str) -> Option<&str> {
 }
 
 /// Returns each name of a variant or struct in a text, after the names of those around it. The list is sorted.
-fn paths(mut text: &str) -> Vec<String> {
+fn paths(text: &str) -> Vec<String> {
     let mut paths = Vec::new();
     // The name before each open bracket, and the name that the next bracket would get.
     let mut open: Vec<Option<&str>> = Vec::new();
     let mut last = None;
-    while let Some(first) = text.chars().next() {
-        let length = match first {
-            '"' | '\'' => literal_length(text, first),
-            _ if is_in_word(first) => text.find(|c| !is_in_word(c)).unwrap_or(text.len()),
-            _ => first.len_utf8(),
-        };
-        let (token, rest) = text.split_at(length);
-        text = rest;
-
-        match token {
+    for token in debug_tokens::tokens(text, SingleQuotes::String) {
+        match token.text {
             " " => {}
             "(" | "[" | "{" => open.push(last.take()),
             ")" | "]" | "}" => {
                 open.pop();
                 last = None;
             }
-            _ if is_name(token) => {
-                paths.push(open.iter().flatten().copied().chain([token]).collect::<Vec<_>>().join(" "));
-                last = Some(token);
+            name if is_name(name) => {
+                paths.push(open.iter().flatten().copied().chain([name]).collect::<Vec<_>>().join(" "));
+                last = Some(name);
             }
             _ => last = None,
         }
@@ -119,24 +112,6 @@ fn paths(mut text: &str) -> Vec<String> {
     paths.sort_unstable();
     paths.dedup();
     paths
-}
-
-/// Returns the length of the string or character at the start of a text, or 1 for a lone quote.
-fn literal_length(text: &str, quote: char) -> usize {
-    let mut characters = text.char_indices().skip(1);
-    while let Some((at, character)) = characters.next() {
-        if character == quote {
-            return at + 1;
-        }
-        if character == '\\' {
-            characters.next();
-        }
-    }
-    1
-}
-
-pub(super) fn is_in_word(character: char) -> bool {
-    character.is_alphanumeric() || character == '_'
 }
 
 /// Returns whether a word names a kind. Variants such as `A` and `N1` stand for values, as numbers do.
@@ -157,6 +132,7 @@ mod tests {
             ("7", "action", &[][..]),
             ("Put(A, N1, NaN, true)", "Put", &[]),
             (r#"Put("Key \" (Name", '(', '\'', Forced)"#, "Put", &["Put Forced"]),
+            ("Say('Hello (World', Loudly)", "Say", &["Say Loudly"]),
             ("Request { node: 0, op: Put(Some(1)) }", "Request", &["Request Put", "Request Put Some"]),
             ("Batch([Put(1), Löschen, Put(2)])", "Batch", &["Batch Löschen", "Batch Put"]),
             ("(Node(0), Accept)", "Node", &["Accept"]),

@@ -3,7 +3,7 @@
 //! Strategies shrink by deleting elements, and by moving numbers towards zero and characters towards low ones. A wrong
 //! guess only makes a search longer.
 
-use crate::internal::link::kinds::is_in_word;
+use proofmark_check::internal::debug_tokens::{self, Kind, SingleQuotes};
 
 /// A part of a text that is no punctuation.
 #[derive(Clone, Copy, PartialEq)]
@@ -17,27 +17,17 @@ pub(super) enum Token<'a> {
     Character(char),
 }
 
-pub(super) fn tokens(mut text: &str) -> Vec<Token<'_>> {
+pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
     let mut tokens = Vec::new();
-    let mut quote = None;
-    let mut previous = ' ';
-    while let Some(first) = text.chars().next() {
-        let mut length = first.len_utf8();
-        if quote == Some(first) && previous != '\\' {
-            quote = None;
-        } else if quote.is_some() {
-            tokens.push(Token::Character(first));
-        } else if matches!(first, '"' | '\'') {
-            quote = Some(first);
-        } else if is_in_word(first) {
-            length = text.find(|c| !is_in_word(c)).unwrap_or(text.len());
-            tokens.push(match text[..length].parse() {
-                Ok(magnitude) => Token::Number { is_negative: previous == '-', magnitude },
-                Err(_) => Token::Word(&text[..length]),
-            });
+    for token in debug_tokens::tokens(text, SingleQuotes::String) {
+        match token.kind {
+            Kind::Quoted => tokens.extend(token.text[1..token.text.len() - 1].chars().map(Token::Character)),
+            Kind::Number if let Ok(magnitude) = token.text.parse() => {
+                tokens.push(Token::Number { is_negative: text[..token.start].ends_with('-'), magnitude });
+            }
+            Kind::Name | Kind::Number => tokens.push(Token::Word(token.text)),
+            _ => {}
         }
-        previous = first;
-        text = &text[length..];
     }
     tokens
 }
@@ -73,6 +63,7 @@ mod tests {
             ("Batch([1, 8, 2, 5], true)", "Batch([7, 3], false)", true),
             ("Batch([8], false)", "Batch([7, 3], false)", false),
             (r#"Get("x\"y z")"#, r#"Get("bc")"#, true),
+            (r#"Put("\\", 10)"#, r#"Put("\\", 9)"#, true),
             (r#"Get("a")"#, r#"Get("b")"#, false),
         ] {
             assert_eq!(covers(&tokens(large), &tokens(small)), expected, "{large} and {small}");
