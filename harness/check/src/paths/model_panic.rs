@@ -1,7 +1,7 @@
 //! Text of a panic in the model: the steps to the state where it happened, the state, and the action or property.
 
 use super::path::Path;
-use super::state_budget::{StateBudget, unless_too_large};
+use super::state_budget::{StateBudget, display_states, unless_too_large};
 use super::trace_log::TraceLog;
 use crate::collections::distinct::equal;
 use crate::model::{AnyAction, AnyModel, AnyState, Order, OrderedModel, Unsteady};
@@ -11,6 +11,7 @@ use crate::runtime::panics::{Caught, isolate};
 use proofmark_vocabulary::{Describe, Model, Value};
 use serde::{Deserialize, Serialize};
 use std::fmt::{Debug, Write as _};
+use std::iter;
 
 /// Question that the search asks the model about a state. Actions and claims are named by their indices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -118,7 +119,9 @@ impl ModelPanic {
         }
         let state = state.as_ref().or_else(|| path.map(Path::last));
         // A path without a step shows the state already.
-        if let Some(state) = state.filter(|_| path.is_none_or(|path| path.length() > 1)) {
+        if let Some(state) = state
+            && path.is_none_or(|path| path.length() > 1)
+        {
             text.add_state(model, state);
         }
         let action = state.and_then(|state| text.find_action(model, state, question));
@@ -169,12 +172,13 @@ impl ModelPanic {
 
     /// Adds the steps, unless the model does not take them again.
     fn add_steps(&mut self, model: OrderedModel<'_>, path: &Path) {
-        let mut budget = StateBudget::new(path.length(), &shown(model, path.last()));
-        let mut steps = Vec::with_capacity(path.length());
+        let budget = StateBudget::new(path.length(), &shown(model, path.last()));
         let mut states = path.steps();
-        while let Ok(Some((action, state))) = isolate(|| states.next()) {
-            let state = budget.admit(steps.len(), &|| shown(model, &state));
-            steps.push(Step { action: action.map(|action| words(model.any, action)), kind: None, state });
+        let until_panic = iter::from_fn(|| isolate(|| states.next()).ok().flatten());
+        let mut steps = Vec::with_capacity(path.length());
+        for step in display_states(until_panic, Some(budget), |state| shown(model, state)) {
+            let action = step.action.map(|action| words(model.any, action));
+            steps.push(Step { action, kind: None, state: step.value });
         }
         if steps.len() == path.length() {
             self.add_lines("steps", &UNSTYLED.excerpt(&steps, None));

@@ -1,6 +1,6 @@
 //! Reconstructs a behaviour from the records of the search.
 
-use super::state_budget::StateBudget;
+use super::state_budget::{StateBudget, display_states};
 use super::trace_log::{IndexPath, TraceLog};
 use crate::collections::distinct::equal;
 use crate::identity::fingerprint;
@@ -125,7 +125,7 @@ impl Path {
         }
 
         let judged =
-            judged.map(|path| behaviour::Path { back_to: back_to.filter(|_| !is_judged_by_end(kind)), ..path });
+            if is_judged_by_end(kind) { judged } else { judged.map(|path| behaviour::Path { back_to, ..path }) };
         let stated = model.any.claim(name).map_or(&[][..], std::slice::from_ref);
         let replay = judged.map(|path| behaviour::judge_among(stated, model.any, (name, kind), &path, WORTH_SEARCHING));
         let explanation = match replay {
@@ -183,22 +183,26 @@ impl Path {
     /// unless they are too large.
     fn retrace(&self, model: OrderedModel<'_>, is_end_enough: bool) -> (Vec<Step>, Option<behaviour::Path<AnyModel>>) {
         // The command line keeps all states, since it exports them to other tools.
-        let mut budget = model.any.query().map(|_| StateBudget::new(self.length(), &model.any.value(&self.last)));
+        let budget = model.any.query().map(|_| StateBudget::new(self.length(), &model.any.value(&self.last)));
         let first_judged = if is_end_enough { self.length().saturating_sub(2) } else { 0 };
         let mut judged = Some(behaviour::Path::<AnyModel> { states: Vec::new(), actions: Vec::new(), back_to: None });
         let mut steps = Vec::with_capacity(self.length());
 
-        for (index, (action, state)) in self.steps().enumerate() {
-            let display = || model.order.shown(model.any.value(&state));
-            let displayed = budget.as_mut().map_or_else(display, |budget| budget.admit(index, &display));
-            steps.push(Step::with_value(model.any, action, displayed));
+        let displayed = display_states(self.steps(), budget, |state| model.order.shown(model.any.value(state)));
+        for (index, step) in displayed.enumerate() {
+            steps.push(Step::with_value(model.any, step.action, step.value));
 
-            if !is_end_enough && budget.as_ref().is_some_and(|budget| budget.total_bytes() > MAX_JUDGED_BYTES) {
+            if !is_end_enough && step.total_bytes > MAX_JUDGED_BYTES {
                 judged = None;
             }
-            if let Some(judged) = judged.as_mut().filter(|_| index >= first_judged) {
-                judged.actions.extend(action.filter(|_| index > first_judged).cloned());
-                judged.states.push(state);
+            if index >= first_judged
+                && let Some(judged) = &mut judged
+            {
+                // The action that leads to the first judged state is not judged.
+                if index > first_judged {
+                    judged.actions.extend(step.action.cloned());
+                }
+                judged.states.push(step.state);
             }
         }
         (steps, judged)

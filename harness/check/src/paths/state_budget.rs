@@ -8,6 +8,43 @@ use crate::model::{AnyAction, AnyModel, AnyState};
 use crate::results::{OMITTED_STATE, Step};
 use proofmark_vocabulary::{Describe, Value};
 
+/// Returns the displayed form of a test's behaviour, which has `length` states and ends in `last`.
+pub fn describe_steps(
+    model: &AnyModel,
+    length: usize,
+    last: &AnyState,
+    steps: &mut dyn Iterator<Item = (Option<&AnyAction>, AnyState)>,
+) -> Vec<Step> {
+    let budget = StateBudget::new(length, &model.value(last));
+    let displayed = display_states(steps, Some(budget), |state| model.value(state));
+    displayed.map(|step| Step::with_value(model, step.action, step.value)).collect()
+}
+
+/// Displays the states of a behaviour, one at a time from its start. Without a budget, none is omitted.
+pub(super) fn display_states<'a>(
+    steps: impl Iterator<Item = (Option<&'a AnyAction>, AnyState)>,
+    mut budget: Option<StateBudget>,
+    display: impl Fn(&AnyState) -> Value,
+) -> impl Iterator<Item = DisplayedStep<'a>> {
+    steps.enumerate().map(move |(index, (action, state))| {
+        let (value, total_bytes) = match &mut budget {
+            Some(budget) => (budget.admit(index, &|| display(&state)), budget.total_bytes),
+            None => (display(&state), 0),
+        };
+        DisplayedStep { action, state, value, total_bytes }
+    })
+}
+
+/// A state of a behaviour, with the action that leads there.
+pub(super) struct DisplayedStep<'a> {
+    pub(super) action: Option<&'a AnyAction>,
+    pub(super) state: AnyState,
+    /// The displayed state, or the placeholder of an omitted one.
+    pub(super) value: Value,
+    /// An estimate of the size of all states so far, including the omitted ones. It is 0 without a budget.
+    pub(super) total_bytes: usize,
+}
+
 /// Selects the states that a behaviour keeps, while it is described from its start.
 pub(super) struct StateBudget {
     /// Number of states in the behaviour.
@@ -28,38 +65,18 @@ impl StateBudget {
     }
 
     /// Returns the state with this index, or the placeholder of an omitted one. Calls `display` only if there is room.
-    pub(super) fn admit(&mut self, index: usize, display: &dyn Fn() -> Value) -> Value {
+    fn admit(&mut self, index: usize, display: &dyn Fn() -> Value) -> Value {
         if index == self.tail {
             self.bytes_left += TAIL_BYTES;
         }
         // The last step shows the violation, so it has both its states.
         let is_wanted = self.bytes_left > 0 || index + 2 >= self.length;
-        let state = is_wanted.then(display);
+        let state = if is_wanted { Some(display()) } else { None };
         self.latest_bytes = state.as_ref().map_or(self.latest_bytes, bytes);
         self.bytes_left = self.bytes_left.saturating_sub(self.latest_bytes);
         self.total_bytes = self.total_bytes.saturating_add(self.latest_bytes);
         state.map_or_else(|| OMITTED_STATE.into(), unless_too_large)
     }
-
-    /// Returns an estimate of the size of all states so far, including the omitted ones.
-    pub(super) fn total_bytes(&self) -> usize {
-        self.total_bytes
-    }
-}
-
-/// Returns the displayed form of a test's behaviour, which has `length` states and ends in `last`.
-pub fn describe_steps(
-    model: &AnyModel,
-    length: usize,
-    last: &AnyState,
-    steps: &mut dyn Iterator<Item = (Option<&AnyAction>, AnyState)>,
-) -> Vec<Step> {
-    let mut budget = StateBudget::new(length, &model.value(last));
-    let mut described = Vec::with_capacity(length);
-    for (index, (action, state)) in steps.enumerate() {
-        described.push(Step::with_value(model, action, budget.admit(index, &|| model.value(&state))));
-    }
-    described
 }
 
 /// Returns a state, or the placeholder of an omitted one if it is too large to show.
