@@ -265,6 +265,19 @@ fn an_accepted_gap_hides_no_other_of_its_kind() {
 }
 
 #[test]
+fn a_word_in_a_string_is_no_flag() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    struct Reply(&'static str);
+
+    let replies = |_: &u8| vec![Reply("false"), Reply("true")];
+    let test = drive!(Machine::new(replies, |&count, _| (count < 2).then_some(count + 1)))
+        .create(|_| Ok(()))
+        .perform(|(), _, step| step.returns(Reply("false"), |model| *model.action))
+        .may_choose(|_, _| true);
+    test.walk_steps(20).assert_ok();
+}
+
+#[test]
 fn a_short_sample_is_no_gap() {
     let counter = Machine::new(|_| vec![()], |&count: &u32, ()| (count < 5_000).then_some(count + 1));
     let test = drive!(counter).create(|_| Ok(0)).sample(20).perform(|count, (), step| {

@@ -15,6 +15,7 @@ use crate::internal::link::liveness::{self, Need};
 use crate::internal::link::moves::Moves;
 use crate::internal::link::roles::Role;
 use proofmark_check::internal::debug_line;
+use proofmark_check::internal::debug_tokens::{SingleQuotes, tokens};
 use proofmark_check::text::count;
 use std::collections::BTreeSet;
 
@@ -212,7 +213,7 @@ fn unchosen_flags(tally: &Tally<'_>) -> Vec<Gap> {
 
     let flags = |action: ActionId| -> Vec<Flag> {
         let text = debug_line(graph.action(action));
-        let values = text.split(|c: char| !c.is_alphanumeric() && c != '_').filter_map(|word| word.parse().ok());
+        let values = tokens(&text, SingleQuotes::String).filter_map(|token| token.text.parse().ok());
         values.zip(1..).map(|(value, position)| Flag { kind: graph.kind(action), position, value }).collect()
     };
     let mut seen: BTreeSet<_> = taken.into_iter().flat_map(flags).collect();
