@@ -142,8 +142,11 @@ const FIRST_DRIFT_MS: u64 = 100;
 #[cfg(test)]
 mod tests {
     use super::{GAP_OF_PLATFORM, Support, of_machine};
-    use crate::net::{TcpListener, TcpStream};
-    use crate::{FaultKind, Reply, Simulation, Verdict, workload};
+    use crate::api::net::{TcpListener, TcpStream};
+    use crate::campaign::cluster::Reply;
+    use crate::campaign::report::Verdict;
+    use crate::campaign::simulation::Simulation;
+    use proofmark_scenario::{FaultKind, workload};
     use std::cell::Cell;
     use std::io;
     use std::time::Duration;
