@@ -61,19 +61,27 @@ impl Search<'_> {
             let mut trial = failed.trial.clone();
             trial.incarnation.actions = failed.actions_until(undo.stage);
             trial.incarnation.actions.extend_from_slice(&undo.actions);
-            // A further change could overwrite what the failed action has left.
-            trial.incarnation.keeps_working = false;
-            let undone = match self.record(&trial) {
-                Err(stop) if self.skips_as_known(hash((key, "undo", number)), &stop) => continue,
-                result => result?,
-            };
+            // A further change may overwrite what the failed action has left, or else write it from a buffer.
+            for keeps_working in [false, true] {
+                trial.incarnation.keeps_working = keeps_working;
+                self.try_undo(&trial, hash((key, "undo", number, keeps_working)))?;
+            }
+        }
+        Ok(())
+    }
 
-            let Some(&stage) = undone.ended.settling.last() else { continue };
-            // The last point follows the drop, which may write a buffer that the failed action has filled.
-            for (index, point) in undone.log.points.iter().enumerate() {
-                if point.stage > stage && point.place == Place::Idle {
-                    self.try_point(&undone, index, Effort::NONE, Next::Compare)?;
-                }
+    /// Runs a trial, and crashes after its undo and after each later step.
+    fn try_undo(&self, trial: &Trial, key: u64) -> Result<(), Stop> {
+        let undone = match self.record(trial) {
+            Err(stop) if self.skips_as_known(key, &stop) => return Ok(()),
+            result => result?,
+        };
+
+        let Some(&stage) = undone.ended.settling.first() else { return Ok(()) };
+        // The last point follows the drop, which may write such a buffer too.
+        for (index, point) in undone.log.points.iter().enumerate() {
+            if point.stage > stage && point.place == Place::Idle {
+                self.try_point(&undone, index, Effort::NONE, Next::Compare)?;
             }
         }
         Ok(())

@@ -73,6 +73,114 @@ fn the_drop_must_not_store_a_failed_put_that_was_undone() {
     fails(test, &["fails with ENOSPC", "Remove", "`drop`", EXCLUSION]);
 }
 
+#[test]
+fn a_later_change_must_not_store_a_failed_put_that_was_undone() {
+    let test = journal(Keys { puts_both: false }).without([FaultKind::FailingDisk]);
+    fails(test, &["fails with ENOSPC", "RemoveFirst", "Count", EXCLUSION]);
+}
+
+#[test]
+fn correct_remove_of_a_part_of_a_failed_batch_is_skipped() {
+    let test = journal(Keys { puts_both: true }).without([FaultKind::FullDisk]);
+    assert!(test.assert_ok().failed_calls > 0);
+}
+
+/// Two keys, and a counter that has nothing to do with them.
+#[derive(Clone, Copy)]
+struct Keys {
+    puts_both: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+struct Values {
+    first: bool,
+    second: bool,
+    count: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Change {
+    Put,
+    RemoveFirst,
+    Count,
+}
+
+impl Model for Keys {
+    type State = Values;
+    type Action = Change;
+
+    fn init_states(&self) -> Vec<Values> {
+        vec![Values::default()]
+    }
+
+    fn actions(&self, values: &Values, actions: &mut Vec<Change>) {
+        actions.push(Change::RemoveFirst);
+        if !values.first && !values.second {
+            actions.push(Change::Put);
+        }
+        // After a failed batch, the removal therefore comes first.
+        if values.count < 3 && !(self.puts_both && values.first) {
+            actions.push(Change::Count);
+        }
+    }
+
+    fn next_state(&self, &values: &Values, change: Change) -> Option<Values> {
+        Some(self.apply(values, change))
+    }
+}
+
+impl Keys {
+    fn apply(self, values: Values, change: Change) -> Values {
+        match change {
+            Change::Put => Values { first: true, second: self.puts_both, ..values },
+            Change::RemoveFirst => Values { first: false, ..values },
+            Change::Count => Values { count: values.count + 1, ..values },
+        }
+    }
+}
+
+/// A store that appends a byte for each change, and skips one that would leave its memory as it is.
+struct Journal {
+    values: Values,
+    file: File,
+    /// A failed write of a `Put` leaves its byte here.
+    buffer: Vec<u8>,
+}
+
+fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
+    let open = move || -> Result<Journal> {
+        let file = File::options().append(true).create(true).open("/log")?;
+        file.sync_all().and_then(|()| sync("/"))?;
+        let change = |byte: u8| [Change::Put, Change::RemoveFirst, Change::Count][usize::from(byte)];
+        let changes = std::fs::read("/log")?.into_iter().map(change);
+        let values = changes.fold(Values::default(), |values, change| keys.apply(values, change));
+        Ok(Journal { values, file, buffer: Vec::new() })
+    };
+    drive!(keys)
+        .create(move |_| open())
+        .perform(move |journal, &change, _| {
+            let next = keys.apply(journal.values, change);
+            if next == journal.values {
+                return Ok(());
+            }
+            if let Err(error) = journal.file.write_all(&[&journal.buffer[..], &[change as u8]].concat()) {
+                if change == Change::Put && !keys.puts_both {
+                    journal.buffer.push(change as u8);
+                }
+                return Err(error.into());
+            }
+            journal.buffer.clear();
+            journal.file.sync_data()?;
+            journal.values = next;
+            Ok(())
+        })
+        .agree(|journal, model| model.equals("values", journal.values, |values| *values))
+        .walk_steps(0)
+        .reopen(open)
+        .without([FaultKind::TornWrite, FaultKind::DiscardingSync])
+        .without(OF_TIME)
+}
+
 /// A key that is present or absent.
 struct Key {
     removal: Action,

@@ -433,7 +433,7 @@ impl Runner<'_> {
 
         // The success of a retry tells the caller that the action is done, whichever attempt has done it.
         let may_settle = is_retry || !has_telling_result && self.is_result_certain();
-        let settles = may_settle && self.settle(earlier, &before);
+        let settles = self.settle(may_settle, earlier, &before);
 
         let returned = self.states();
         let agreed = self.agree(code).await;

@@ -6,7 +6,7 @@
 //! such an action, but its success promises that state, so a crash must not bring the other one back.
 //!
 //! A read changes no state, so it settles nothing. Neither does an action whose result tells the two cases apart, such
-//! as a `pop` that finds the queue empty.
+//! as a `pop` that finds the queue empty, nor one that undoes only a part of the failed one.
 
 use super::Runner;
 use crate::internal::link::candidates::Candidate;
@@ -33,13 +33,13 @@ impl Runner<'_> {
         self.is_window_of_one(&unchanged, &after)
     }
 
-    /// Settles the failed action with the one that has just returned, and returns whether that has ruled out a state.
-    /// `earlier` has the candidates before that action, and `before` their window.
-    pub(super) fn settle(&mut self, earlier: Vec<Candidate>, before: &Window) -> bool {
+    /// Settles the failed action with the one that has just returned, if it may, and returns whether that has ruled out
+    /// a state. `earlier` has the candidates before that action, and `before` their window.
+    pub(super) fn settle(&mut self, may_settle: bool, earlier: Vec<Candidate>, before: &Window) -> bool {
         if self.unchanged_after_error().is_empty() || self.window_of_candidates() == *before {
             return false;
         }
-        if !self.recovery.settles_errors {
+        if !may_settle || !self.recovery.settles_errors {
             // The code may have done nothing, so its files may still have any of the earlier states.
             self.run.candidates.all.extend(earlier);
             return false;
