@@ -76,7 +76,7 @@ fn the_drop_must_not_store_a_failed_put_that_was_undone() {
 #[test]
 fn a_later_change_must_not_store_a_failed_put_that_was_undone() {
     let test = journal(Keys { puts_both: false }).without([FaultKind::FailingDisk]);
-    fails(test, &["fails with ENOSPC", "RemoveFirst", "Count", EXCLUSION]);
+    fails(test, &["fails with ENOSPC", "RemoveFirst", "PutSecond", EXCLUSION]);
 }
 
 #[test]
@@ -101,6 +101,7 @@ struct Values {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Change {
     Put,
+    PutSecond,
     RemoveFirst,
     Count,
 }
@@ -116,10 +117,10 @@ impl Model for Keys {
     fn actions(&self, values: &Values, actions: &mut Vec<Change>) {
         actions.push(Change::RemoveFirst);
         if !values.first && !values.second {
-            actions.push(Change::Put);
+            actions.extend([Change::Put, Change::PutSecond]);
         }
-        // After a failed batch, the removal therefore comes first.
-        if values.count < 3 && !(self.puts_both && values.first) {
+        // So a failed batch is followed by the removal, and a failed single put by counts, which reach new states.
+        if !(self.puts_both && values.first) {
             actions.push(Change::Count);
         }
     }
@@ -133,8 +134,9 @@ impl Keys {
     fn apply(self, values: Values, change: Change) -> Values {
         match change {
             Change::Put => Values { first: true, second: self.puts_both, ..values },
+            Change::PutSecond => Values { second: true, ..values },
             Change::RemoveFirst => Values { first: false, ..values },
-            Change::Count => Values { count: values.count + 1, ..values },
+            Change::Count => Values { count: (values.count + 1) % 4, ..values },
         }
     }
 }
@@ -143,7 +145,7 @@ impl Keys {
 struct Journal {
     values: Values,
     file: File,
-    /// A failed write of a `Put` leaves its byte here.
+    /// A failed write of a single `Put` leaves its byte here, until the next change of a key.
     buffer: Vec<u8>,
 }
 
@@ -151,7 +153,7 @@ fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
     let open = move || -> Result<Journal> {
         let file = File::options().append(true).create(true).open("/log")?;
         file.sync_all().and_then(|()| sync("/"))?;
-        let change = |byte: u8| [Change::Put, Change::RemoveFirst, Change::Count][usize::from(byte)];
+        let change = |byte: u8| [Change::Put, Change::PutSecond, Change::RemoveFirst, Change::Count][usize::from(byte)];
         let changes = std::fs::read("/log")?.into_iter().map(change);
         let values = changes.fold(Values::default(), |values, change| keys.apply(values, change));
         Ok(Journal { values, file, buffer: Vec::new() })
@@ -163,13 +165,14 @@ fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
             if next == journal.values {
                 return Ok(());
             }
-            if let Err(error) = journal.file.write_all(&[&journal.buffer[..], &[change as u8]].concat()) {
+            let mut bytes = if change == Change::Count { Vec::new() } else { std::mem::take(&mut journal.buffer) };
+            bytes.push(change as u8);
+            if let Err(error) = journal.file.write_all(&bytes) {
                 if change == Change::Put && !keys.puts_both {
                     journal.buffer.push(change as u8);
                 }
                 return Err(error.into());
             }
-            journal.buffer.clear();
             journal.file.sync_data()?;
             journal.values = next;
             Ok(())
