@@ -22,6 +22,8 @@ pub(crate) struct Clients {
     pub(crate) failure: Option<Error>,
     /// The clients that have completed an operation, whatever its outcome.
     pub(crate) tried: BTreeSet<usize>,
+    /// Whether any request has got no answer in time.
+    pub(crate) has_timed_out: bool,
     /// Pauses of clients that have not begun, each with the time at which it was due.
     pub(crate) waiting_pauses: Vec<(Fault, Instant)>,
     pub(crate) pauses: Vec<Pause>,
@@ -80,6 +82,7 @@ impl Clients {
             session,
             failure: None,
             tried: BTreeSet::new(),
+            has_timed_out: false,
             waiting_pauses: Vec::new(),
             pauses: Vec::new(),
             served_at: None,
@@ -236,6 +239,7 @@ impl<'a> Worker<'a> {
             let reply = reply.map_err(|problem| site.error(format!("{name} {problem}"), &[name]))?;
             let Some(reply) = reply else { return Ok(None) };
             self.shared().answered_bytes += reply.bytes.unwrap_or(0);
+            self.shared().has_timed_out |= reply.has_timed_out;
             return Ok(Some((reply.answer, reply.bytes.is_some())));
         }
 
@@ -268,7 +272,10 @@ impl<'a> Worker<'a> {
                     return Ok(Some((answer, true)));
                 }
                 Received::Nothing if Instant::now() < deadline => continue,
-                Received::Nothing => "the client did not answer in time",
+                Received::Nothing => {
+                    lock(self.shared).has_timed_out = true;
+                    "the client did not answer in time"
+                }
                 Received::End => "the client ended",
             };
             // Once it is stopped, it can no longer read a request that is still in the pipe.

@@ -20,7 +20,8 @@ pub use rules::{Effect, FaultId, LinkFault};
 use ports::Port;
 use proxy::{Proxies, Sender};
 use rules::Links;
-use std::fmt::Debug;
+use serde::{Deserialize, Serialize};
+use std::fmt::{self, Debug};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
 use std::path::PathBuf;
@@ -44,6 +45,14 @@ pub struct Network {
     /// `None` if hosts reach each other directly.
     carrier: Option<Box<dyn Carrier>>,
     _reserved: Vec<Port>,
+}
+
+/// The thing that a system lacks for [`Network::namespaces`], with the reason.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Lack {
+    Namespaces(String),
+    /// Only the access to `/dev/net/tun` is missing.
+    Tun(String),
 }
 
 /// The part of a network that carries the traffic, and so can inject faults. Hosts are given by their indices.
@@ -221,6 +230,15 @@ impl Network {
     }
 }
 
+impl fmt::Display for Lack {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Namespaces(reason) | Self::Tun(reason)) = self;
+        f.write_str(reason)
+    }
+}
+
+impl std::error::Error for Lack {}
+
 fn names(hosts: &[Host]) -> Vec<String> {
     hosts.iter().map(|host| host.name.clone()).collect()
 }
@@ -229,6 +247,4 @@ fn accepts(port: SocketAddr) -> bool {
     TcpStream::connect_timeout(&port, Duration::from_secs(1)).is_ok()
 }
 
-/// The start of the error of [`Network::namespaces`] if only the device is lacking.
-pub(crate) const NO_TUN: &str = "/dev/net/tun cannot be opened";
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);

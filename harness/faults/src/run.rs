@@ -264,8 +264,7 @@ impl Runner<'_> {
         let has_succeeded = |clients: &Mutex<Clients>| lock(clients).session.has_worked();
         let failure = |this: &Self, time: Duration| {
             let clients = lock(this.clients);
-            let has_timed_out = clients.session.errors().values().any(|error| error.contains("in time"));
-            let hint = if has_timed_out { FLUSH } else { "" };
+            let hint = if clients.has_timed_out { FLUSH } else { "" };
             let text =
                 format!("no operation has succeeded after {time:?} without faults{}{hint}", clients.latest_error());
             this.site.error(text, &[&names[0], this.site.name(0)])

@@ -4,7 +4,7 @@ use crate::Error;
 use crate::client::NodeStreams;
 use crate::config::{CONTROL, Client, Command, Environment, Test};
 use crate::machine::{Machine, Parts};
-use crate::network::{Host, NO_TUN, Network};
+use crate::network::{Host, Lack, Network};
 #[cfg(target_os = "linux")]
 use crate::process::user;
 use crate::process::{Launch, Log};
@@ -26,7 +26,7 @@ pub(crate) struct Site<'a> {
     pub(crate) started: Instant,
     pub(crate) network: Arc<Network>,
     /// The reason why the network has no faults.
-    no_namespaces: Option<String>,
+    no_namespaces: Option<Lack>,
     /// The disk and the clocks of each node, if the plan has faults of those.
     pub(crate) machines: Vec<Machine>,
     /// The reason why there are no machines although the plan needs them.
@@ -46,7 +46,10 @@ impl<'a> Site<'a> {
         let hosts: Vec<_> = names.iter().map(|&(name, ports)| Host::new(name, ports)).collect();
         let wanted = if test.nodes.has_namespaces { Network::namespaces(&hosts) } else { Network::proxies(&hosts) };
         let (network, no_namespaces) = match wanted {
-            Err(error) if error.kind() == ErrorKind::Unsupported => (Network::direct(&hosts), Some(error.to_string())),
+            Err(error) if error.kind() == ErrorKind::Unsupported => {
+                let lack = error.downcast().unwrap_or_else(|other| Lack::Namespaces(other.to_string()));
+                (Network::direct(&hosts), Some(lack))
+            }
             network => (network, None),
         };
         let network = Arc::new(network.map_err(|error| Error::new(format!("cannot set up the network: {error}")))?);
@@ -209,8 +212,10 @@ impl<'a> Site<'a> {
             (!kinds.is_empty()).then_some(LeftOut { kinds, reason: reason?, remedy })
         };
         let of_network = match &self.no_namespaces {
-            Some(reason) if reason.starts_with(NO_TUN) => group(true, Some(reason.clone()), FOR_TUN),
-            Some(reason) => group(true, Some(format!("namespaces are not available ({reason})")), FOR_NAMESPACES),
+            Some(Lack::Tun(reason)) => group(true, Some(reason.clone()), FOR_TUN),
+            Some(Lack::Namespaces(reason)) => {
+                group(true, Some(format!("namespaces are not available ({reason})")), FOR_NAMESPACES)
+            }
             None => None,
         };
         let no_machines = self.no_machines.as_ref().map(|it| format!("the nodes cannot be traced ({it})"));

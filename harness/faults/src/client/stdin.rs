@@ -30,6 +30,8 @@ pub(crate) struct Reply {
     pub(crate) answer: Answer,
     /// The length of the node's line, or `None` if it has not answered.
     pub(crate) bytes: Option<usize>,
+    /// Whether the node was sent the request, and has not answered in time.
+    pub(crate) has_timed_out: bool,
 }
 
 /// One start of a node.
@@ -124,10 +126,14 @@ impl NodeStreams {
                 Received::Line(line) => {
                     *owes_answer = false;
                     let refuse = |why| format!("has written `{}`, but {why}", brief(&line));
-                    Reply { answer: parse_answer(&line, request).map_err(refuse)?, bytes: Some(line.len()) }
+                    let answer = parse_answer(&line, request).map_err(refuse)?;
+                    Reply { answer, bytes: Some(line.len()), has_timed_out: false }
                 }
                 Received::Nothing if Instant::now() < deadline => continue,
-                Received::Nothing => Reply::missing(request, Outcome::Info, "the node did not answer in time"),
+                Received::Nothing => Reply {
+                    has_timed_out: true,
+                    ..Reply::missing(request, Outcome::Info, "the node did not answer in time")
+                },
                 Received::End if pipes.has_no_reader() && pipes.has_unread() => {
                     Reply::missing(request, Outcome::Fail, "the node ended, and had not read the request")
                 }
@@ -154,6 +160,7 @@ impl NodeStreams {
 
 impl Reply {
     fn missing(request: &Request, outcome: Outcome, reason: &str) -> Self {
-        Self { answer: Answer { outcome, value: request.value.clone(), error: Some(reason.to_owned()) }, bytes: None }
+        let answer = Answer { outcome, value: request.value.clone(), error: Some(reason.to_owned()) };
+        Self { answer, bytes: None, has_timed_out: false }
     }
 }

@@ -9,7 +9,7 @@ mod device;
 mod switch;
 
 use super::rules::{Effect, FaultId, LinkFault, Links};
-use super::{Carrier, NO_TUN, accepts};
+use super::{Carrier, Lack, accepts};
 use crate::process::{Launch, Log, Process};
 use crate::{helper, lock, namespace};
 use rustix::process::{getegid, geteuid};
@@ -58,7 +58,7 @@ impl Namespaces {
         let mut helper = launch.log(&log).piped_stdin().piped_stdout().spawn()?;
         let pipes = helper.stdin.take().zip(helper.stdout.take().map(BufReader::new)).expect("both are piped");
         let mut namespaces = Self { files: Vec::new(), pipes: Mutex::new(pipes), log, _helper: helper };
-        let files: Result<_, String> = namespaces.ask(&Request::Create(hosts))?;
+        let files: Result<_, Lack> = namespaces.ask(&Request::Create(hosts))?;
         namespaces.files = files.map_err(|reason| io::Error::new(io::ErrorKind::Unsupported, reason))?;
         Ok(namespaces)
     }
@@ -136,10 +136,10 @@ pub(crate) fn run_switch() -> io::Result<()> {
 }
 
 /// Starts the switch, and a thread for each host that lives in its namespace and reads its packets.
-fn create_hosts(hosts: usize) -> Result<(Arc<Switch>, Vec<Vec<PathBuf>>), String> {
+fn create_hosts(hosts: usize) -> Result<(Arc<Switch>, Vec<Vec<PathBuf>>), Lack> {
     // Programs keep their user and group, so they behave as they do outside.
     namespace::become_user(geteuid().as_raw(), getegid().as_raw())
-        .map_err(|error| format!("cannot create a user namespace: {error}"))?;
+        .map_err(|error| Lack::Namespaces(format!("cannot create a user namespace: {error}")))?;
     let (mut devices, mut files, mut starts) = (Vec::new(), Vec::new(), Vec::new());
     for host in 0..hosts {
         let ((created, creation), (start, started)) = (mpsc::channel(), mpsc::channel::<Arc<Switch>>());
@@ -149,21 +149,25 @@ fn create_hosts(hosts: usize) -> Result<(Arc<Switch>, Vec<Vec<PathBuf>>), String
                 switch.serve(host);
             }
         });
-        let (device, namespaces) = creation.recv().map_err(|error| error.to_string())??;
+        let (device, namespaces) = creation.recv().map_err(|error| Lack::Namespaces(error.to_string()))??;
         devices.push(device);
         files.push(namespaces);
         starts.push(start);
     }
     let switch = Switch::start(devices);
-    starts.iter().try_for_each(|start| start.send(switch.clone())).map_err(|error| error.to_string())?;
+    for start in starts {
+        start.send(switch.clone()).map_err(|error| Lack::Namespaces(error.to_string()))?;
+    }
     Ok((switch, files))
 }
 
-fn create_host(host: usize) -> Result<(Iface, Vec<PathBuf>), String> {
-    let files = namespace::create_network().map_err(|error| format!("cannot create a network namespace: {error}"))?;
-    File::options().read(true).write(true).open("/dev/net/tun").map_err(|error| format!("{NO_TUN} ({error})"))?;
+fn create_host(host: usize) -> Result<(Iface, Vec<PathBuf>), Lack> {
+    let files = namespace::create_network()
+        .map_err(|error| Lack::Namespaces(format!("cannot create a network namespace: {error}")))?;
+    let opened = File::options().read(true).write(true).open("/dev/net/tun");
+    opened.map_err(|error| Lack::Tun(format!("/dev/net/tun cannot be opened ({error})")))?;
     let device = device::create(ip(host), PREFIX_LENGTH)
-        .map_err(|error| format!("cannot create a network device with /dev/net/tun: {error}"))?;
+        .map_err(|error| Lack::Namespaces(format!("cannot create a network device with /dev/net/tun: {error}")))?;
     Ok((device, files))
 }
 
