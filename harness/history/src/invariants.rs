@@ -162,6 +162,7 @@ fn check_by_positions(
         extents: Vec::new(),
         counts: BTreeMap::new(),
         reads: None,
+        has_noted_accounts: false,
     };
     let mut unread = None;
     for (key, indices) in history.by_key() {
@@ -243,6 +244,8 @@ struct Checker<'a> {
     counts: BTreeMap<&'static str, (usize, usize)>,
     /// The reads of all sets. They are collected when the first loss is found.
     reads: Option<Reads<'a>>,
+    /// Whether a note names two reads of a bank that have different accounts. Only the first such pair gets one.
+    has_noted_accounts: bool,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -303,11 +306,13 @@ impl Checker<'_> {
         }
         let accounts_of =
             |at: usize| reads[at].operation.output().entries().unwrap_or_default().iter().map(|(name, _)| name);
-        if !self.result.notes.iter().any(|note| note.ends_with(DIFFERENT_ACCOUNTS))
+        if !self.has_noted_accounts
             && let Some(other) = (1..reads.len()).find(|&at| !accounts_of(at).eq(accounts_of(0)))
         {
             let [one, other] = [0, other].map(|at| self.history.label(reads[at].index));
-            self.result.notes.push(format!("The reads at {one} and {other} {DIFFERENT_ACCOUNTS}"));
+            let note = format!("The reads at {one} and {other} have different accounts. A missing one counts as 0.");
+            self.result.notes.push(note);
+            self.has_noted_accounts = true;
         }
         let mut first = None;
         for &Indexed { index, operation: read } in reads {
@@ -472,8 +477,6 @@ pub(crate) fn sums_before(amounts: &[(usize, i64)]) -> impl Fn(usize) -> Sums {
     move |position| sums[amounts.partition_point(|&(at, _)| at < position)]
 }
 
-/// The end of the note about the first two reads of a bank that have different accounts.
-const DIFFERENT_ACCOUNTS: &str = "have different accounts. A missing one counts as 0.";
 /// Number of affected elements or operations that a sentence lists.
 const SHOWN: usize = 10;
 /// Number of them that are counted at most. Telling them apart takes many times the memory that the history does.

@@ -68,9 +68,10 @@ pub(crate) fn of_pause(capabilities: &Capabilities) -> Option<Failure> {
 
 /// Adds advice to a failure in which threads may have used each other's thread-locals.
 pub(crate) fn note_thread_locals(failure: &mut Failure, trace: &Trace) {
-    if trace.switches.iter().any(|switch| switch.is_in_thread_local) && !failure.text.contains(SHARED_THREAD_LOCALS) {
+    if trace.switches.iter().any(|switch| switch.is_in_thread_local) && !failure.blames_thread_locals {
         failure.text += "\nA thread pauses while it uses a thread-local. ";
         failure.text += SHARED_THREAD_LOCALS;
+        failure.blames_thread_locals = true;
     }
 }
 
@@ -128,7 +129,8 @@ fn of_assertion(message: &str, place: &str, capabilities: &Capabilities) -> Fail
         Failure::new(Kind::Unusable, format!("{text}\n{advice}"))
     } else if says(&["already borrowed", "already mutably borrowed"]) && capabilities.shares_thread() {
         let text = format!("{text}\nThis `RefCell` may be a thread-local. {SHARED_THREAD_LOCALS}");
-        of_pause(capabilities).unwrap_or_else(|| Failure::new(Kind::Panic, text))
+        of_pause(capabilities)
+            .unwrap_or_else(|| Failure { blames_thread_locals: true, ..Failure::new(Kind::Panic, text) })
     } else {
         let mut failure = Failure::new(Kind::Panic, text).caused_by([place.to_owned()]);
         failure.evidence.place = Some(place.to_owned());

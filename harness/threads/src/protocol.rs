@@ -153,6 +153,8 @@ pub(crate) struct Failure {
     pub blocking_write: Option<String>,
     /// Whether the text names a saved file, which the user can pin.
     pub is_saved: bool,
+    /// Whether the text says that the explorer's threads share their thread-locals.
+    pub blames_thread_locals: bool,
 }
 
 /// The facts about a failing execution that its report and its page show.
@@ -250,6 +252,7 @@ impl Failure {
             causes: BTreeSet::new(),
             blocking_write: None,
             is_saved: false,
+            blames_thread_locals: false,
         }
     }
 
