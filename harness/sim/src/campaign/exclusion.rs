@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 /// Only a shrunk failure has one: another plan has faults that it does not need, and `without` does not affect a pin.
 pub(super) fn advise(shown: &ShownRun, allowed: &[FaultKind], tally: &Tally) -> Option<String> {
     let run = &shown.run;
-    let has_advice = run.failure.as_ref()?.explanation.iter().any(|line| line.contains("`.without("));
+    let has_advice = run.failure.as_ref()?.panic.as_ref().is_some_and(|panic| panic.follows_disk_error);
     if shown.shrunk_from.is_none() || has_advice {
         return None;
     }

@@ -244,7 +244,7 @@ impl ShownRun {
             let problem = if run.is_out_of_memory() { "needs too much memory" } else { "leaves the simulation" };
             let subject = format!("the run of seed {} {problem}", run.plan.seed);
             let mut text = ReportText::new("incomplete", None, &subject);
-            text.add_lines(escape.lines());
+            text.add_lines(escape.text().lines());
             return text;
         }
         let mut text = match &run.failure {
@@ -292,8 +292,8 @@ impl ShownRun {
         for further in &run.further_failures {
             text.add_finding(further.rule.name(), &further.explanation);
         }
-        if let Some(backtrace) = failure.backtrace.as_ref().filter(|it| it.status() == BacktraceStatus::Captured) {
-            text.add_section("The backtrace:", backtrace.to_string().lines());
+        if let Some(panic) = failure.panic.as_ref().filter(|it| it.backtrace.status() == BacktraceStatus::Captured) {
+            text.add_section("The backtrace:", panic.backtrace.to_string().lines());
         }
         text
     }

@@ -11,7 +11,7 @@ use crate::kernel::event::{Event, EventKind};
 use crate::kernel::failure::Failure;
 use crate::kernel::guard::{self, Disturbed};
 use crate::kernel::memory::{self, Gauge};
-use crate::kernel::shared::{DeathCause, Shared};
+use crate::kernel::shared::{DeathCause, EscapeCause, Shared};
 use crate::kernel::system;
 use crate::kernel::world::{self, Options, World};
 use proofmark_history::{CheckResult, Limits, Outcome, RecordedHistory, durability};
@@ -47,7 +47,7 @@ pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     pub(crate) further_failures: Vec<Failure>,
     /// The thing that could not be simulated. Such a run has no failure.
-    pub(crate) escape: Option<String>,
+    pub(crate) escape: Option<EscapeCause>,
     /// One of the real files that hosts have used as logs.
     pub(crate) real_log: Option<PathBuf>,
     /// The first real file to which the writes of a host were discarded.
@@ -111,8 +111,8 @@ impl Run {
     /// Makes a run, which escapes if the self-test has failed or other threads keep disturbing it.
     fn undisturbed(simulation: &Simulation, plan: &Plan, aims: Aims<'_>) -> Self {
         let findings = self_test::findings();
-        if findings.refusal.is_some() {
-            return Self { escape: findings.refusal.clone(), ..Self::empty(plan.clone(), Vec::new()) };
+        if let Some(refusal) = findings.refusal.clone() {
+            return Self { escape: Some(EscapeCause::Unsupported(refusal)), ..Self::empty(plan.clone(), Vec::new()) };
         }
 
         let options = Options {
@@ -128,9 +128,9 @@ impl Run {
             _ => Disturbed::No,
         });
         if let Some(refusal) = Fence::refusal() {
-            (run.escape, run.failure) = (Some(refusal), None);
+            (run.escape, run.failure) = (Some(EscapeCause::Unsupported(refusal)), None);
         } else if run.is_disturbed && run.escape.is_none() {
-            (run.escape, run.failure) = (Some(DISTURBED.to_owned()), None);
+            (run.escape, run.failure) = (Some(EscapeCause::Unsupported(DISTURBED.to_owned())), None);
         }
         run
     }
@@ -169,10 +169,11 @@ impl Run {
         let name = host.and_then(|host| run.hosts.get(host));
         let mut failure = match shared.death.get().zip(name) {
             Some((death, _)) if death.cause == DeathCause::OutOfMemory => {
-                return Self { escape: Some(memory::EXHAUSTED.to_owned()), ..empty };
+                return Self { escape: Some(EscapeCause::OutOfMemory), ..empty };
             }
             Some((death, name)) if death.is_excused => {
-                return Self { escape: Some(format!("{name} {} {EXCUSED_DEATH}", death.verb())), ..empty };
+                let text = format!("{name} {} {EXCUSED_DEATH}", death.verb());
+                return Self { escape: Some(EscapeCause::Unsupported(text)), ..empty };
             }
             Some((death, name)) => {
                 let mut failure = Failure::new(Rule::Exit, format!("{name} {} at {now_ms} ms.", death.verb()));
@@ -347,7 +348,7 @@ impl Run {
     }
 
     pub(crate) fn is_out_of_memory(&self) -> bool {
-        self.escape.as_deref() == Some(memory::EXHAUSTED)
+        self.escape == Some(EscapeCause::OutOfMemory)
     }
 
     /// Returns whether its thread was abandoned or its memory has run out, so that only its plan is known.

@@ -80,7 +80,7 @@ fn test_timing(skips_idle_time: bool) -> Result<(), String> {
         });
 
         if let Some(escape) = shared.escape.get() {
-            return Err(escape.clone());
+            return Err(escape.text().to_owned());
         }
         result.unwrap_or_else(|now_ms| Err(format!("the runtime hangs at {now_ms} ms")))
     };

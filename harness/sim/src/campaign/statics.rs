@@ -12,6 +12,7 @@ mod symptoms;
 use super::run::Run;
 use super::simulation::Simulation;
 use crate::kernel::failure::Moment;
+use crate::kernel::shared::EscapeCause;
 use proofmark_scenario::Plan;
 
 /// The earliest runs of a campaign, one of which may have had fresh statics.
@@ -40,8 +41,8 @@ pub(super) fn diagnose(simulation: &Simulation, first_runs: &FirstRuns, run: &mu
         Some(with_remedy(&symptom, &evidence))
     });
 
-    if explanation.is_some() {
-        run.escape = explanation;
+    if let Some(explanation) = explanation {
+        run.escape = Some(EscapeCause::Unsupported(explanation));
         run.failure = None;
     } else if run.plan.faults.is_empty()
         && end.is_some_and(|end| end.time_ms < simulation.timeout_ms)

@@ -9,7 +9,7 @@ use super::search::Search;
 use super::shrink::Shrunk;
 use crate::kernel::fs::call::CallKind;
 use proofmark_base::symbols::short_name;
-use proofmark_engine::internal::link::{Rule, Stage};
+use proofmark_engine::internal::link::{Pace, Rule, Stage};
 use proofmark_scenario::FaultKind;
 
 /// Returns sentences about a failure.
@@ -38,7 +38,7 @@ pub(super) fn advise(search: &Search<'_>, shrunk: &Shrunk, numbers: &Numbers) ->
         let action = stage_name(recording, stage);
         lines.push(format!("{action} has succeeded, and repeats or undoes an action that has failed. {SETTLING}"));
     }
-    if search.is_hurried {
+    if search.pace == Pace::Hurried {
         lines.push("In this run, background tasks ran only while a call waited, and so fell behind.".to_owned());
     }
     if failure.overtaking().is_some() {

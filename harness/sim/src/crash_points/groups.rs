@@ -312,7 +312,7 @@ fn divergence(search: &Search<'_>, shrunk: &Shrunk, group: &Group) -> Option<Div
     };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
     divergence.needs = pins::needs(failure);
-    if shrunk.remarks.contains(&FLAKY) {
+    if shrunk.is_flaky() {
         divergence.needs.push(FLAKY.to_owned());
     }
 

@@ -19,7 +19,9 @@ use crate::kernel::world::{self, World};
 use crate::kernel::{fs, process, system, threads};
 use proofmark_base::lock;
 use proofmark_check::AnyState;
-use proofmark_engine::internal::link::{Ended, Fatal, Incarnation, RecoveringLink, Simulator, Stage, Symptom};
+use proofmark_engine::internal::link::{
+    Ended, Fatal, FatalKind, Incarnation, RecoveringLink, Simulator, Stage, Symptom,
+};
 use proofmark_hooks::Fence;
 use proofmark_scenario::Plan;
 use std::any::Any;
@@ -209,7 +211,7 @@ impl Hosts {
     }
 
     fn note_escape(&self, shared: &Shared) {
-        if let Some(escape) = Fence::refusal().or_else(|| shared.escape.get().cloned()) {
+        if let Some(escape) = Fence::refusal().or_else(|| shared.escape.get().map(|cause| cause.text().to_owned())) {
             _ = self.escape.set(escape);
         }
         if let Some(path) = shared.discarded.get() {
@@ -329,7 +331,12 @@ fn end_by_death(log: &mut Log, death: &Death) -> Ended {
 }
 
 fn fatal(death: &Death) -> Fatal {
-    Fatal { verb: death.verb().to_owned(), message: death.details().join("\n") }
+    let kind = match death.cause {
+        DeathCause::Abort | DeathCause::Assertion(_) => FatalKind::Abort,
+        DeathCause::Exit(_) => FatalKind::Exit,
+        DeathCause::OutOfMemory => FatalKind::OutOfMemory,
+    };
+    Fatal { kind, message: death.details().join("\n") }
 }
 
 /// Passes the panic of a thread that the code has started to the recorder. The driver sees only those of its own.

@@ -11,7 +11,7 @@ use super::recorder::{STAGES_OF_STEP, only_reads};
 use super::schedule::Run;
 use super::search::Stop;
 use super::test::Test;
-use proofmark_engine::internal::link::{Path, Rule, Stage};
+use proofmark_engine::internal::link::{Pace, Path, RandomActions, Rule, Stage};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
@@ -22,7 +22,7 @@ impl Test<'_> {
     /// If the walk fails, only the first call returns that failure. Later calls return the steps before it.
     pub(super) fn late_runs(&mut self) -> Result<Vec<Run>, Stop> {
         if self.late_runs.is_none() {
-            self.search.is_hurried = false;
+            self.search.pace = Pace::Yielding;
             let mut failure = None;
             self.late_runs = Some(self.walk(&mut failure)?);
             if let Some(failure) = failure {
@@ -62,7 +62,7 @@ impl Test<'_> {
 
         let mut runs = self.runs_of_walk(&trial, &empty, &mut known, failure)?;
         if self.search.link.has_generator() && failure.is_none() {
-            trial.incarnation.generates = true;
+            trial.incarnation.random_actions = RandomActions::Generated;
             runs.extend(self.runs_of_walk(&trial, &empty, &mut known, failure)?);
         }
         Ok(runs)

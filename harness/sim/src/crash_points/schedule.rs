@@ -9,7 +9,7 @@ use super::recorder::{FIRST_ACTION, STAGES_OF_STEP};
 use super::search::Stop;
 use super::test::Test;
 use proofmark_base::progress;
-use proofmark_engine::internal::link::Path;
+use proofmark_engine::internal::link::{Pace, Path};
 use proofmark_scenario::Rng;
 use std::sync::Arc;
 use std::time::Instant;
@@ -25,7 +25,7 @@ pub(super) struct Run {
 impl Test<'_> {
     /// Applies all passes to all runs, until one fails or the budget ends.
     pub(super) fn run_schedule(&mut self) -> Result<(), Stop> {
-        self.search.is_hurried = false;
+        self.search.pace = Pace::Yielding;
         self.changed_runs = 0;
         let run = |path: &Path| Run { path: path.clone(), first_stage: 0 };
         let (pins, tour): (Vec<_>, Vec<_>) = self.paths.iter().map(run).partition(|run| run.path.is_pinned);
@@ -81,7 +81,7 @@ impl Test<'_> {
     /// Applies one pass after another, and then repeats that for the runs in which tasks can fall behind.
     fn run_in_order(&mut self, runs: &[Run]) -> Result<(), Stop> {
         self.search.is_in_rounds = false;
-        self.search.is_hurried = false;
+        self.search.pace = Pace::Yielding;
         self.run_passes(runs)?;
 
         let mut lagging = Vec::new();
@@ -90,7 +90,7 @@ impl Test<'_> {
                 lagging.push(run.clone());
             }
         }
-        self.search.is_hurried = true;
+        self.search.pace = Pace::Hurried;
         self.run_passes(&lagging)
     }
 
@@ -122,9 +122,10 @@ impl Test<'_> {
                     continue;
                 }
                 is_finished[index] = true;
-                let paces: &[bool] = if self.can_lag(&run.path)? { &[false, true] } else { &[false] };
-                for &is_hurried in paces {
-                    self.search.is_hurried = is_hurried;
+                let paces: &[Pace] =
+                    if self.can_lag(&run.path)? { &[Pace::Yielding, Pace::Hurried] } else { &[Pace::Yielding] };
+                for &pace in paces {
+                    self.search.pace = pace;
                     let recording = self.record_run(run, round == 0)?;
                     for pass in self.passes() {
                         self.search.pass = pass;
@@ -182,7 +183,7 @@ impl Test<'_> {
     fn record_run(&mut self, run: &Run, is_first_visit: bool) -> Result<Arc<Recording>, Stop> {
         let recording = self.search.record_path(&run.path)?;
         self.passed = Some(recording.trial.clone());
-        if is_first_visit && !self.search.is_hurried && run.first_stage == 0 && self.groups.is_empty() {
+        if is_first_visit && self.search.pace == Pace::Yielding && run.first_stage == 0 && self.groups.is_empty() {
             self.changed_runs += usize::from(recording.actions_until(usize::MAX).len() < run.path.actions.len());
             if !self.notices_loss && !self.search.is_in_rounds {
                 self.notices_loss = self.search.point_that_shows_loss(&recording)?.is_some();
@@ -193,7 +194,7 @@ impl Test<'_> {
 
     /// Crashes where lost data would show, so that code which never syncs fails however few rounds follow.
     fn crash_where_loss_shows(&mut self, runs: &[Run]) -> Result<(), Stop> {
-        self.search.is_hurried = false;
+        self.search.pace = Pace::Yielding;
         self.search.pass = Pass::Crashes;
         for run in runs.iter().filter(|run| run.first_stage == 0) {
             let recording = self.record_run(run, false)?;
@@ -212,11 +213,12 @@ impl Test<'_> {
             return Ok(false);
         }
         // The bug of a pin may also need a task that falls behind only after a fault.
-        Ok(path.is_pinned || self.stages_of_calls(path, false)? != self.stages_of_calls(path, true)?)
+        Ok(path.is_pinned
+            || self.stages_of_calls(path, Pace::Yielding)? != self.stages_of_calls(path, Pace::Hurried)?)
     }
 
-    fn stages_of_calls(&mut self, path: &Path, is_hurried: bool) -> Result<Vec<usize>, Stop> {
-        self.search.is_hurried = is_hurried;
+    fn stages_of_calls(&mut self, path: &Path, pace: Pace) -> Result<Vec<usize>, Stop> {
+        self.search.pace = pace;
         Ok(self.search.record_path(path)?.log.calls.iter().map(|call| call.stage).collect())
     }
 
@@ -225,7 +227,7 @@ impl Test<'_> {
     }
 
     fn note_progress(&self, index: usize, runs: usize) {
-        if !self.pace.is_due(self.start.elapsed()) {
+        if !self.progress_pace.is_due(self.start.elapsed()) {
             return;
         }
         let name = &self.search.link.link().name;

@@ -25,7 +25,7 @@ use crate::util::hash;
 use proofmark_base::lock;
 use proofmark_check::AnyState;
 use proofmark_check::internal::{MemoryLimit, debug_line};
-use proofmark_engine::internal::link::{Incarnation, Path, RecoveringLink, Stage, Start};
+use proofmark_engine::internal::link::{Incarnation, Pace, Path, RecoveringLink, Stage, Start};
 use proofmark_scenario::search::find_first;
 use proofmark_scenario::{FaultKind, Rng};
 use std::sync::{Arc, Mutex};
@@ -40,8 +40,8 @@ pub(super) struct Search<'a> {
     pub(super) pass: Pass,
     /// Whether every crash point gets a sample, so that a failure shows at the earliest point.
     pub(super) samples_each_point: bool,
-    /// Whether the code's tasks run only while a call waits.
-    pub(super) is_hurried: bool,
+    /// The time that the code's tasks get.
+    pub(super) pace: Pace,
     /// Whether the passes take turns, so that any of them may be the first to meet a bug.
     pub(super) is_in_rounds: bool,
     /// The start of the process that creates the code.
@@ -127,7 +127,7 @@ impl Search<'_> {
 
     pub(super) fn trial_of(&self, path: &Path) -> Trial {
         let start = Start::Create(path.initial.clone());
-        let mut incarnation = Incarnation::new(start, self.link.link().options.seed, self.is_hurried);
+        let mut incarnation = Incarnation::new(start, self.link.link().options.seed, self.pace);
         incarnation.actions.clone_from(&path.actions);
         let options = RecorderOptions {
             records_points: true,
@@ -268,7 +268,7 @@ impl Search<'_> {
             incarnation: Incarnation {
                 retries_change: crash.next == Next::RetryChange,
                 keeps_working: matches!(crash.next, Next::KeepWorking(_)),
-                ..Incarnation::new(Start::Reopen(Arc::clone(allowed)), seed, self.is_hurried)
+                ..Incarnation::new(Start::Reopen(Arc::clone(allowed)), seed, self.pace)
             },
             disk: Some(Arc::new(disk)),
             origin: Some(crash.clone()),
@@ -297,7 +297,7 @@ impl Search<'_> {
 
         for point in idle {
             let Some(allowed) = allowed(run, point) else { continue };
-            let incarnation = Incarnation::new(Start::Reopen(Arc::clone(allowed)), 0, self.is_hurried);
+            let incarnation = Incarnation::new(Start::Reopen(Arc::clone(allowed)), 0, self.pace);
             let disk = Some(Arc::clone(&created));
             let boot = self.boot.after_crash(0);
             match self.record(&Trial { incarnation, disk, origin: None, boot, options: RecorderOptions::default() }) {

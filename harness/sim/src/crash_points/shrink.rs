@@ -76,6 +76,11 @@ pub(super) fn start_part(search: &mut Search<'_>) {
 }
 
 impl Shrunk {
+    /// Returns whether it has passed when it was repeated. A hang is never repeated.
+    pub(super) fn is_flaky(&self) -> bool {
+        !self.is_repeatable && self.failure.symptom().rule != Rule::NoHang
+    }
+
     /// Deletes actions while a fault in the last one, or in the drop, still fails. Returns whether it has finished.
     fn delete_actions(&mut self, search: &Search<'_>) -> bool {
         let mut actions = self.failure.path().actions;

@@ -11,15 +11,15 @@ use super::passes::Pass;
 use super::search::{Search, Stop};
 use crate::util::hash;
 use proofmark_base::lock;
-use proofmark_engine::internal::link::{Stage, Start};
+use proofmark_engine::internal::link::{Pace, Stage, Start};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// The tests that have passed.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// The keys, each with whether its test was hurried.
-    keys: HashSet<(u64, bool)>,
+    /// The keys, each with the pace of its test.
+    keys: HashSet<(u64, Pace)>,
     /// The distinct stages so far. Keys have their indices, since actions need not implement `Hash`.
     stages: Vec<Stage>,
     pub(super) coverage: Coverage,
@@ -97,13 +97,13 @@ impl Search<'_> {
     }
 
     pub(super) fn has_passed(&self, key: u64) -> bool {
-        lock(&self.tally).keys.contains(&(key, self.is_hurried))
+        lock(&self.tally).keys.contains(&(key, self.pace))
     }
 
     /// Remembers a test, and counts it unless another thread has done the same meanwhile.
     pub(super) fn note_passed(&self, key: u64, count: impl FnOnce(&mut Tally)) {
         let mut tally = lock(&self.tally);
-        if tally.keys.insert((key, self.is_hurried)) {
+        if tally.keys.insert((key, self.pace)) {
             count(&mut tally);
         }
     }

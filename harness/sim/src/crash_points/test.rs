@@ -12,14 +12,13 @@ use super::search::{Search, Stop};
 use super::{Coverage, Options, process_ids};
 use crate::campaign::gaps::{of_discarded_writes, of_machine};
 use crate::campaign::statics;
-use proofmark_base::lock;
-use proofmark_base::progress::Pace;
+use proofmark_base::{lock, progress};
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::text::{count, duration, plural};
 use proofmark_engine::internal::environment::{Environment, Pin};
 use proofmark_engine::internal::gaps::Gap;
 use proofmark_engine::internal::link::test::{self, GivenPin};
-use proofmark_engine::internal::link::{Link, Outcome, Path, RecoveringLink, Recovery, Rule, Verdict};
+use proofmark_engine::internal::link::{Link, Outcome, Pace, Path, RecoveringLink, Recovery, Rule, Verdict};
 use proofmark_engine::internal::pool;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
@@ -86,7 +85,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             memory_limit: Some(pool::memory_limit(max_memory)),
             pass: Pass::Crashes,
             samples_each_point: false,
-            is_hurried: false,
+            pace: Pace::Yielding,
             is_in_rounds: false,
             boot: Boot::default(),
             filter: Filter::default(),
@@ -107,7 +106,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             is_failure_of_long_walk: false,
             keeps_process_id: false,
             start: Instant::now(),
-            pace: Pace::default(),
+            progress_pace: progress::Pace::default(),
             notices_loss: false,
             served_passes: HashSet::new(),
             changed_runs: 0,
@@ -175,7 +174,7 @@ pub(super) struct Test<'a> {
     /// Whether the latest failure may come from the process ID, which could not be changed.
     pub(super) keeps_process_id: bool,
     pub(super) start: Instant,
-    pub(super) pace: Pace,
+    pub(super) progress_pace: progress::Pace,
     /// Whether a comparison has rejected a disk without the data. In rounds, the code has also survived that point.
     pub(super) notices_loss: bool,
     /// The passes that have tested something in the rounds.

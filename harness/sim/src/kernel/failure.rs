@@ -13,9 +13,16 @@ pub(crate) struct Failure {
     pub(crate) event: Option<usize>,
     /// The source line of a panic, or the reason of an exit. Shrinking keeps it.
     pub(crate) origin: Box<str>,
-    pub(crate) backtrace: Option<Box<Backtrace>>,
+    pub(crate) panic: Option<Box<PanicDetails>>,
     /// The moment at which a host has panicked or exited.
     pub(crate) moment: Option<Box<Moment>>,
+}
+
+/// The facts that only a panic has. They are boxed, since each step returns a result with a failure.
+pub(crate) struct PanicDetails {
+    pub(crate) backtrace: Backtrace,
+    /// Whether the host's disk had reported an error. The explanation then says how to exclude disk faults.
+    pub(crate) follows_disk_error: bool,
 }
 
 /// The turn of a host in a millisecond. Earlier turns compare as less.
@@ -40,6 +47,6 @@ impl Failure {
 impl From<run::Failure> for Failure {
     fn from(run::Failure { rule, explanation, operations }: run::Failure) -> Self {
         let operations = operations.into();
-        Self { rule, explanation, operations, event: None, origin: Box::default(), backtrace: None, moment: None }
+        Self { rule, explanation, operations, event: None, origin: Box::default(), panic: None, moment: None }
     }
 }

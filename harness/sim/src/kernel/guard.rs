@@ -1,6 +1,6 @@
 //! Notices panics and hangs, and repeats runs that other threads have disturbed.
 
-use crate::kernel::failure::{Failure, Moment};
+use crate::kernel::failure::{Failure, Moment, PanicDetails};
 use crate::kernel::shared::Shared;
 use crate::kernel::world;
 use proofmark_base::panic_hook::{Hook, Recorder, Reliance, catch_with};
@@ -138,7 +138,10 @@ pub(crate) fn catch(hosts: &[String], function: impl FnOnce() -> Result<(), Fail
     if let Some((host, mut failure)) = FIRST_PANIC.take() {
         failure.moment = host.map(|host| Moment::now(host).into());
         failure.explanation[0].insert_str(0, host.map_or("The test", |host| &hosts[host]));
-        if host.is_some_and(|host| world::with(|world| world.hosts[host].has_disk_error)) {
+        if host.is_some_and(|host| world::with(|world| world.hosts[host].has_disk_error))
+            && let Some(panic) = &mut failure.panic
+        {
+            panic.follows_disk_error = true;
             failure.explanation.push(AFTER_DISK_ERROR.to_owned());
         }
         if ["block_in_place", "from within a runtime"].iter().any(|text| failure.explanation[0].contains(text)) {
@@ -189,7 +192,7 @@ fn record(panic: &PanicHookInfo<'_>, previous: &Hook) {
         let text = format!(" panicked at {place}: {}", message_of(panic.payload()));
         let failure = Failure {
             origin: place.into(),
-            backtrace: Some(Backtrace::capture().into()),
+            panic: Some(PanicDetails { backtrace: Backtrace::capture(), follows_disk_error: false }.into()),
             ..Failure::new(Rule::Panic, text)
         };
         FIRST_PANIC.set(Some((world::current_host(), failure)));

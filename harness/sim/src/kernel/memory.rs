@@ -118,7 +118,7 @@ fn read_limits() -> (Option<u64>, Option<u64>) {
 }
 
 /// The reason why a run has ended at the limit.
-pub(crate) const EXHAUSTED: &str = "The test program has used 80 % of the memory that the machine, its control group \
+pub(super) const EXHAUSTED: &str = "The test program has used 80 % of the memory that the machine, its control group \
     or `ulimit -v` allows.\nA run keeps all its messages and files. Shorten the `duration`, use less data, or run \
     fewer tests at once.";
 const SAFE_PERCENT: u64 = 80;

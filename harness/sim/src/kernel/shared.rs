@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 pub(crate) struct Shared {
     pub(crate) heartbeat: Heartbeat,
-    /// The first thing that a host has done and that cannot be simulated, with its remedy.
-    pub(crate) escape: OnceLock<String>,
+    /// The first thing that a host has done and that cannot be simulated.
+    pub(crate) escape: OnceLock<EscapeCause>,
     /// The first real file to which the writes of a host were discarded.
     pub(crate) discarded: OnceLock<PathBuf>,
     pub(crate) death: OnceLock<Death>,
@@ -31,6 +31,14 @@ pub(crate) struct Shared {
     host: AtomicUsize,
 }
 
+/// The reason why a run cannot be judged.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum EscapeCause {
+    /// Something cannot be simulated. The text names it and its remedy.
+    Unsupported(String),
+    OutOfMemory,
+}
+
 /// The end of a run by a host's abort or exit.
 pub(crate) struct Death {
     pub(crate) cause: DeathCause,
@@ -47,6 +55,15 @@ pub(crate) enum DeathCause {
     Assertion(String),
     Exit(Option<i32>),
     OutOfMemory,
+}
+
+impl EscapeCause {
+    pub(crate) fn text(&self) -> &str {
+        match self {
+            Self::Unsupported(text) => text,
+            Self::OutOfMemory => memory::EXHAUSTED,
+        }
+    }
 }
 
 impl Death {
@@ -120,7 +137,7 @@ impl Shared {
     /// Ends the run as incomplete if the program is running out of memory.
     pub(crate) fn check_memory(&self) {
         if self.gauge.get().is_some_and(Gauge::is_exceeded) {
-            self.escape.get_or_init(|| memory::EXHAUSTED.to_owned());
+            self.escape.get_or_init(|| EscapeCause::OutOfMemory);
         }
     }
 

@@ -13,6 +13,7 @@ pub(crate) mod reads;
 use crate::nodes::story::Story;
 use log::LogOptions;
 use proofmark_base::monitors::Violation;
+use proofmark_engine::internal::link::RunPanic;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -161,6 +162,10 @@ pub(crate) struct Failure {
     pub(crate) kind: FailureKind,
     pub(crate) rule: String,
     pub(crate) detail: String,
+    /// Whether a member has failed to catch up only once the requests had ended.
+    pub(crate) is_lag_when_idle: bool,
+    /// Whether it is a panic that the code has caught.
+    pub(crate) is_caught_panic: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -249,7 +254,7 @@ impl Cluster {
 impl Failure {
     #[expect(clippy::unnecessary_box_returns, reason = "the box keeps the result of each step small")]
     pub(crate) fn new(kind: FailureKind, rule: &str, detail: String) -> Box<Self> {
-        Box::new(Self { kind, rule: rule.to_owned(), detail })
+        Box::new(Self { kind, rule: rule.to_owned(), detail, is_lag_when_idle: false, is_caught_panic: false })
     }
 
     pub(crate) fn headline(&self) -> String {
@@ -264,16 +269,11 @@ impl Failure {
         matches!(self.kind, FailureKind::Liveness | FailureKind::Incomplete | FailureKind::Memory)
     }
 
-    /// Returns whether a member has failed to catch up only once the requests had ended.
-    pub(crate) fn is_lag_when_idle(&self) -> bool {
-        self.kind == FailureKind::Liveness && self.detail.ends_with(AFTER_LAST_REQUEST)
-    }
-
     /// Returns whether both break the same rule, or panic at the same place.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         let has_same_place = self.detail.rsplit(" (").next() == other.detail.rsplit(" (").next();
         // A member that not even requests help must not shrink to one that the test could excuse.
-        let has_same_rule = self.rule == other.rule && self.is_lag_when_idle() == other.is_lag_when_idle();
+        let has_same_rule = self.rule == other.rule && self.is_lag_when_idle == other.is_lag_when_idle;
         self.kind == other.kind && has_same_rule && (self.kind != FailureKind::Panic || has_same_place)
     }
 }
@@ -281,6 +281,18 @@ impl Failure {
 impl From<Violation> for Box<Failure> {
     fn from(violation: Violation) -> Self {
         Failure::new(FailureKind::Safety, violation.rule(), violation.detail().to_owned())
+    }
+}
+
+impl From<RunPanic> for Box<Failure> {
+    fn from(panic: RunPanic) -> Self {
+        let (detail, is_caught_panic) = match panic {
+            RunPanic::Uncaught(text) => (text, false),
+            RunPanic::Caught(text) => (format!("the code has caught this panic: {text}"), true),
+        };
+        let mut failure = Failure::new(FailureKind::Panic, "no panic", detail);
+        failure.is_caught_panic = is_caught_panic;
+        failure
     }
 }
 
@@ -305,5 +317,4 @@ pub(crate) fn typed<T: 'static>(erased: &mut dyn Any) -> &mut T {
     erased.downcast_mut().expect(ERASED)
 }
 
-pub(crate) const AFTER_LAST_REQUEST: &str = " after the last request";
 pub(crate) const ERASED: &str = "the builder has erased this type";

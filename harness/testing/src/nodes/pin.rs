@@ -235,7 +235,7 @@ fn features(test: &Test, failed: Option<&Failed>) -> Vec<String> {
     if test.log.is_at_most_once {
         features.push("`at_most_once`".to_owned());
     }
-    if test.log.must_catch_up_when_idle() && failed.is_none_or(|failed| failed.failure.is_lag_when_idle()) {
+    if test.log.must_catch_up_when_idle() && failed.is_none_or(|failed| failed.failure.is_lag_when_idle) {
         features.push("`catches_up_without_requests`".to_owned());
     }
     features.push(if test.max_drift.is_some() { "`max_drift`" } else { "clocks without `max_drift`" }.to_owned());

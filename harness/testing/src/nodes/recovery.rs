@@ -4,7 +4,7 @@
 //! failure here is not one of timing.
 
 use crate::nodes::Fault;
-use crate::nodes::checker::{AFTER_LAST_REQUEST, Checked, Failure, FailureKind, GoalChoices};
+use crate::nodes::checker::{Checked, Failure, FailureKind, GoalChoices};
 use crate::nodes::event::{Event, RANDOM_LIMIT};
 use crate::nodes::links::members;
 use crate::nodes::world::World;
@@ -150,7 +150,8 @@ fn catch_up_without_requests(world: &mut World<'_>) -> Checked {
             if !is_late {
                 return Err(too_busy(&failure));
             }
-            failure.detail.push_str(AFTER_LAST_REQUEST);
+            failure.detail.push_str(" after the last request");
+            failure.is_lag_when_idle = true;
             return Err(failure);
         }
 

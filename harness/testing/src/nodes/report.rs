@@ -8,7 +8,6 @@ use crate::nodes::test::Test;
 use crate::nodes::{Fault, pin};
 use proofmark_base::repeat;
 use proofmark_check::text::{abridge, count, plural};
-use proofmark_engine::internal::link::Catcher;
 use proofmark_engine::internal::steps::{plain, plain_lines};
 use std::io::{self, Write as _};
 use std::ops::Range;
@@ -28,13 +27,13 @@ pub(crate) fn advice(test: &Test, shrunk: &Shrunk) -> Vec<String> {
     if !test.code.has_storage && failed.counts.faults[Fault::Restart as usize] > 0 {
         lines.push(NO_STORAGE.to_owned());
     }
-    if failed.failure.detail.starts_with(Catcher::CAUGHT) {
+    if failed.failure.is_caught_panic {
         lines.push(CAUGHT_PANIC.to_owned());
     }
     if failed.counts.stops > 0 && !test.states_failures() {
         lines.push(MINORITY_DOWN.to_owned());
     }
-    if failed.failure.is_lag_when_idle() && test.log.catches_up_without_requests.is_none() {
+    if failed.failure.is_lag_when_idle && test.log.catches_up_without_requests.is_none() {
         lines.push(LAG_WHEN_IDLE.to_owned());
     }
     // Only shrinking shows that the offsets matter.

@@ -13,7 +13,7 @@ use proofmark_base::output;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::memory;
 use proofmark_check::text::all_of;
-use proofmark_engine::internal::link::{Catcher, Fatal};
+use proofmark_engine::internal::link::{Catcher, Fatal, FatalKind};
 use proofmark_engine::internal::pool::{self, Control, Work};
 use std::borrow::Cow;
 use std::sync::atomic::Ordering::Relaxed;
@@ -217,7 +217,7 @@ impl Work for Round {
     }
 
     fn report_growth(&self, journal: &Journal, message: String) {
-        report_end(&self.context, journal, &Fatal { verb: "allocates without limit".to_owned(), message });
+        report_end(&self.context, journal, &Fatal { kind: FatalKind::OutOfMemory, message });
     }
 
     fn abandon(&self, journal: &Journal, call: u64, waited: Duration) -> Option<Finished> {
@@ -239,7 +239,7 @@ fn run(context: &Arc<Context>, job: &Job, journal: &Arc<Journal>, is_cancelled: 
     };
     let catch = |work: &mut dyn FnMut() -> Checked| {
         let result = context.catcher.run(on_end.clone(), work);
-        result.unwrap_or_else(|text| Err(Failure::new(FailureKind::Panic, "no panic", text)))
+        result.unwrap_or_else(|panic| Err(panic.into()))
     };
 
     let mut world = World::new(&context.test, job.setup, journal, &context.exceeded_limit, is_cancelled, job.is_told);
@@ -331,6 +331,6 @@ fn describe(world: &mut World<'_>, node: usize) -> Option<String> {
 }
 
 fn report_end(context: &Context, journal: &Journal, fatal: &Fatal) {
-    let failure = Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.verb, fatal.message));
+    let failure = Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.kind, fatal.message));
     report::print_and_abort(&context.test, Failed::unfinished(journal, failure));
 }

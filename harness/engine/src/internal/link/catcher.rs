@@ -10,10 +10,15 @@ pub struct Catcher {
     policy: Policy,
 }
 
-impl Catcher {
-    /// The start of the text of a panic that the code has caught.
-    pub const CAUGHT: &str = "the code has caught this panic: ";
+/// A panic that has failed a run. The text has the message, and then its place in parentheses.
+pub enum RunPanic {
+    /// It has ended the run.
+    Uncaught(String),
+    /// The code has caught it, but the test does not accept it.
+    Caught(String),
+}
 
+impl Catcher {
     /// Installs the panic hook. The code may catch the panics whose message or place contains one of these texts.
     pub fn install(accepted: Vec<String>) -> Self {
         panics::install_hook();
@@ -26,11 +31,10 @@ impl Catcher {
     /// Performs a run. It calls `report` if the code is about to end the process.
     ///
     /// # Errors
-    /// If the run panics, or catches a panic that is not accepted. The text has the message, and then its place in
-    /// parentheses. In the second case, it begins with [`Self::CAUGHT`].
-    pub fn run<T>(&self, report: Arc<dyn Fn(Fatal) + Send + Sync>, run: impl FnOnce() -> T) -> Result<T, String> {
+    /// If the run panics, or catches a panic that is not accepted.
+    pub fn run<T>(&self, report: Arc<dyn Fn(Fatal) + Send + Sync>, run: impl FnOnce() -> T) -> Result<T, RunPanic> {
         let inbox = Inbox::new(&self.policy, Backtraces::Omitted, Process::Real(report));
-        let result = panics::record(&inbox, run)?;
-        inbox.first_unaccepted().map_or(Ok(result), |text| Err(format!("{}{text}", Self::CAUGHT)))
+        let result = panics::record(&inbox, run).map_err(RunPanic::Uncaught)?;
+        inbox.first_unaccepted().map_or(Ok(result), |text| Err(RunPanic::Caught(text)))
     }
 }

@@ -147,8 +147,8 @@ fn explain(link: &Link, task: &Task) -> String {
 
 /// Returns the verdict for a run that no child could repeat up to its fatal call.
 fn without_model(found: &FatalCall) -> String {
-    let Fatal { verb, message } = &found.fatal;
-    format!("diverges: the code {verb}\n  {}\n{}", message.trim_end().replace('\n', "\n  "), requests(found))
+    let Fatal { kind, message } = &found.fatal;
+    format!("diverges: the code {kind}\n  {}\n{}", message.trim_end().replace('\n', "\n  "), requests(found))
 }
 
 fn requests(found: &FatalCall) -> String {

@@ -2,7 +2,7 @@
 //!
 //! A panic fails the run, unless the test accepts it, or it is a refusal or the end of a worker at its closed channel.
 
-use super::record::{Cause, Fatal, Panicked};
+use super::record::{Cause, Fatal, FatalKind, Panicked};
 use crate::internal::steps::plain_lines;
 use proofmark_base::lock;
 use proofmark_base::panic_text::{message_of, place_of, text_of};
@@ -185,7 +185,7 @@ impl Inbox {
         drop(panics);
 
         if aborts {
-            self.report_end("aborts");
+            self.report_end(FatalKind::Abort);
         } else if self.is_first_at(place_of(panic)) {
             eprintln!("note: a panic of the code: {}", plain_lines(&text));
         }
@@ -206,15 +206,15 @@ impl Inbox {
     }
 
     /// Reports that the process is about to end, with the panics that may have led to that.
-    pub(super) fn report_end(&self, verb: &str) {
+    pub(super) fn report_end(&self, kind: FatalKind) {
         let texts: Vec<_> = self.panics().iter().map(|panic| panic.text.clone()).collect();
         let message = texts.join("\n");
         // libtest would lose the text of `eprintln!`. This comes first because the report calls the user's model.
         if !message.is_empty() {
-            let _ = writeln!(io::stderr(), "the code under test {verb} after a panic: {}", plain_lines(&message));
+            let _ = writeln!(io::stderr(), "the code under test {kind} after a panic: {}", plain_lines(&message));
         }
         if let Process::Real(report) = &self.process {
-            report(Fatal { verb: verb.to_owned(), message });
+            report(Fatal { kind, message });
         }
     }
 

@@ -37,7 +37,6 @@ pub struct RecoveringLink {
 
 /// An incarnation that is to be run.
 #[derive(Clone)]
-#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct Incarnation {
     /// The way in which the code is opened.
     pub start: Start,
@@ -47,8 +46,8 @@ pub struct Incarnation {
     pub retries_change: bool,
     /// Number of random requests that follow them.
     pub random_steps: usize,
-    /// Whether those are generated, and not listed by the model.
-    pub generates: bool,
+    /// The source of those.
+    pub random_actions: RandomActions,
     /// Whether a [pause](Stage::Pause) follows the requests.
     pub pauses: bool,
     /// Whether a few further requests follow, which change what a crash must keep.
@@ -66,6 +65,15 @@ pub enum Start {
     Create(AnyState),
     /// `reopen`, which must reach one of these states.
     Reopen(Arc<[AnyState]>),
+}
+
+/// The source of an incarnation's random requests.
+#[derive(Clone, Copy)]
+pub enum RandomActions {
+    /// The model lists them.
+    Listed,
+    /// The driver generates them.
+    Generated,
 }
 
 /// An incarnation that has ended.
@@ -88,18 +96,18 @@ pub struct Ended {
 
 impl Incarnation {
     /// Returns one that only opens the code and compares it.
-    pub fn new(start: Start, seed: u64, is_hurried: bool) -> Self {
+    pub fn new(start: Start, seed: u64, pace: Pace) -> Self {
         let actions = Vec::new();
         Self {
             start,
             actions,
             retries_change: false,
             random_steps: 0,
-            generates: false,
+            random_actions: RandomActions::Listed,
             pauses: false,
             keeps_working: false,
             seed,
-            pace: if is_hurried { Pace::Hurried } else { Pace::Yielding },
+            pace,
         }
     }
 }
@@ -257,15 +265,13 @@ impl Runner<'_> {
         }
 
         let mut rng = Rng::with_seed(self.incarnation.seed);
-        let Incarnation { random_steps, generates, .. } = *self.incarnation;
+        let Incarnation { random_steps, random_actions, .. } = *self.incarnation;
         for step in 0..random_steps {
             // Writes have the most arguments, so the data grows at first. The last quarter is for the other kinds.
-            let drawn = if generates {
-                self.draw_generated(&mut rng)
-            } else if step < random_steps - random_steps / 4 {
-                rng.choice(self.requests())
-            } else {
-                self.draw_by_kind(&mut rng)
+            let drawn = match random_actions {
+                RandomActions::Listed if step < random_steps - random_steps / 4 => rng.choice(self.requests()),
+                RandomActions::Listed => self.draw_by_kind(&mut rng),
+                RandomActions::Generated => self.draw_generated(&mut rng),
             };
             let Some(request) = drawn else { break };
             self.step(code, request).await?;

@@ -2,7 +2,7 @@
 
 use super::generator::{self, Origin};
 use super::graph::StateId;
-use super::record::{Call, Fatal, Pace, Record};
+use super::record::{Call, Fatal, FatalKind, Pace, Record};
 use crate::internal::isolation::{Death, Journal};
 use proofmark_check::AnyAction;
 use proofmark_check::internal::debug_line;
@@ -57,8 +57,8 @@ impl FatalCall {
         let mut entries = death.journal.iter().filter_map(|line| serde_json::from_str(line).ok());
         let Entry::Start { initial, pace } = entries.next()? else { return None };
 
-        let verb = if death.status.code().is_some() { "exits" } else { "aborts" };
-        let fatal = Fatal { verb: verb.to_owned(), message: format!("{}\n{}", death.status, death.last_output) };
+        let kind = if death.status.code().is_some() { FatalKind::Exit } else { FatalKind::Abort };
+        let fatal = Fatal { kind, message: format!("{}\n{}", death.status, death.last_output) };
         let mut found = Self {
             initial,
             pace,

@@ -23,7 +23,7 @@ pub(super) fn report(context: &Context, monitor: &Monitor, fatal: Fatal) {
     }
     let _first = FIRST.lock();
     if let Some(mut record) = record_of(monitor) {
-        let remark = format!("The test program ends here, since the code {}. {ADVICE}", fatal.verb);
+        let remark = format!("The test program ends here, since the code {}. {ADVICE}", fatal.kind);
         if !record.ends_search() {
             record.cause = Some(Cause::Fatal(fatal));
         }

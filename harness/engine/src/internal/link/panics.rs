@@ -2,7 +2,7 @@
 
 use super::code::Pending;
 use super::inbox::{Inbox, Origin};
-use super::record::{Cause, Panicked};
+use super::record::{Cause, FatalKind, Panicked};
 use super::thread_tags;
 use proofmark_base::panic_hook::{Hook, Recorder, catch_with};
 use std::cell::{Cell, RefCell};
@@ -73,7 +73,7 @@ impl Drop for CurrentRun {
     /// Only `exit` drops a thread's locals in the middle of a run. With the code 0, it would let all tests pass.
     fn drop(&mut self) {
         if let Some(inbox) = &self.0 {
-            inbox.report_end("exits");
+            inbox.report_end(FatalKind::Exit);
         }
     }
 }

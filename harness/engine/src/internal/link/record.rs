@@ -5,6 +5,7 @@ use proofmark_check::text::abridge;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Model;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 use std::time::Duration;
 
 /// The events of a run so far.
@@ -33,7 +34,7 @@ pub(super) struct Record {
 }
 
 /// The time that the other tasks of a run's runtime get. Each pace hides bugs that the other shows.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Pace {
     /// They also run after `create` and after each action.
     #[default]
@@ -141,15 +142,30 @@ impl From<String> for Panicked {
 /// A failure that the process cannot survive.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Fatal {
-    /// The words after "the code", such as "aborts".
-    pub verb: String,
+    /// The way in which the code ends the process.
+    pub kind: FatalKind,
     /// The details.
     pub message: String,
 }
 
-impl Fatal {
-    pub(super) fn is_out_of_memory(&self) -> bool {
-        self.verb == "allocates without limit"
+/// A way to end the process. It is displayed as the words after "the code".
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FatalKind {
+    /// A call of `abort`, a signal, or a panic that cannot unwind.
+    Abort,
+    /// A call of `exit`.
+    Exit,
+    /// An allocation beyond the memory limit.
+    OutOfMemory,
+}
+
+impl fmt::Display for FatalKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Abort => "aborts",
+            Self::Exit => "exits",
+            Self::OutOfMemory => "allocates without limit",
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use super::generator::{self, Shrinking};
 use super::graph::StateId;
 use super::job::{Job, Mode};
 use super::plan::{Plan, is_same};
-use super::record::{Cause, Pace, Record};
+use super::record::{Cause, FatalKind, Pace, Record};
 use super::starts::Starts;
 use super::transcript::RUNTIME_ADVICE;
 use super::workers::{self, Control};
@@ -45,7 +45,7 @@ pub(super) fn explain(context: &Arc<Context>, record: Record, starts: &Starts, w
     let is_repeatable = match &shrinker.best.cause {
         Some(Cause::TooManyStates) => false,
         // Each repetition would leave its memory behind, unless it ends before the fatal call.
-        Some(Cause::Fatal(fatal)) => !fatal.is_out_of_memory() || context.fatal_call.get().is_some(),
+        Some(Cause::Fatal(fatal)) => fatal.kind != FatalKind::OutOfMemory || context.fatal_call.get().is_some(),
         _ => true,
     };
     let repetition = match shrinker.best.cause {

@@ -1,6 +1,6 @@
 //! The failure of an incarnation, in words. It has no transcript, since recovered code has no single initial state.
 
-use super::record::{Cause, Fatal, Mismatch, Panicked};
+use super::record::{Cause, Fatal, FatalKind, Mismatch, Panicked};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
 use crate::internal::page::{Compared, Value, value_of};
 use proofmark_check::AnyState;
@@ -44,7 +44,7 @@ impl Symptom {
     /// Returns the symptom of a call that has ended its process.
     pub fn fatal(fatal: Fatal) -> Self {
         // An endless allocation is a call that does not return, and is as costly to repeat.
-        let rule = if fatal.is_out_of_memory() { Rule::NoHang } else { Rule::NoAbort };
+        let rule = if fatal.kind == FatalKind::OutOfMemory { Rule::NoHang } else { Rule::NoAbort };
         Self { rule, ..Self::new(&Cause::Fatal(fatal), &[]) }
     }
 
@@ -71,7 +71,7 @@ impl Symptom {
                 let advice = format!("The call did not return within {limit}. If it is slow, raise `step_timeout`.");
                 new(Rule::NoHang, "the code hangs", &advice)
             }
-            Cause::Fatal(fatal) => new(Rule::NoAbort, &format!("the code {}", fatal.verb), &fatal.message),
+            Cause::Fatal(fatal) => new(Rule::NoAbort, &format!("the code {}", fatal.kind), &fatal.message),
             Cause::Accepted => new(Rule::Refusal, "the code accepts an action that the model forbids", ""),
             Cause::Violates(name) => new(Rule::Invariant, &format!("the model's invariant `{name}` is false"), ""),
             Cause::BeyondBoundary(_) | Cause::TooManyStates => new(

@@ -217,7 +217,7 @@ pub(super) fn describe(graph: &Graph, code: &Code, record: &Record, cause: &Caus
             let message = format!("{}\n{RUNTIME_ADVICE}", text.lines().next().unwrap_or_default());
             new(Rule::Undecided, format!("the code needs a tokio runtime {when}"), Some(&message))
         }
-        Cause::Fatal(fatal) => new(Rule::NoAbort, format!("the code {} {when}", fatal.verb), Some(&fatal.message)),
+        Cause::Fatal(fatal) => new(Rule::NoAbort, format!("the code {} {when}", fatal.kind), Some(&fatal.message)),
         Cause::Panic(Panicked { text, backtrace, .. }) => {
             let failure = new(Rule::NoPanic, format!("the code panics {when}"), Some(text));
             Failure { backtrace: backtrace.clone(), ..failure }

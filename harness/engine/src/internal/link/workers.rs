@@ -3,7 +3,7 @@
 use super::context::Context;
 use super::inbox::Report;
 use super::job::{Finished, Job, Monitor};
-use super::record::{Cause, Fatal};
+use super::record::{Cause, Fatal, FatalKind};
 use super::{last_words, run, thread_tags};
 pub(super) use crate::internal::pool::Control;
 use crate::internal::pool::{self, Work};
@@ -87,7 +87,7 @@ impl Work for Runs {
     }
 
     fn report_growth(&self, monitor: &Monitor, message: String) {
-        last_words::report(&self.context, monitor, Fatal { verb: "allocates without limit".to_owned(), message });
+        last_words::report(&self.context, monitor, Fatal { kind: FatalKind::OutOfMemory, message });
     }
 
     fn abandon(&self, monitor: &Monitor, call: u64, waited: Duration) -> Option<Finished> {
@@ -107,7 +107,7 @@ impl Work for Runs {
 
         let mut record = current.clone();
         // Shrinking need not ration the runs that end at once and leave little behind.
-        record.has_hung = death.is_none_or(Fatal::is_out_of_memory);
+        record.has_hung = death.is_none_or(|fatal| fatal.kind == FatalKind::OutOfMemory);
         if !record.ends_search() {
             let known = death.cloned().map(Cause::Fatal).or_else(|| inbox.take_caught());
             record.cause = Some(known.unwrap_or(Cause::Hang(timeout)));

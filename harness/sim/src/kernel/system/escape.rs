@@ -2,6 +2,7 @@
 
 use super::{Caller, files, paths};
 use crate::kernel::fs::blocking;
+use crate::kernel::shared::EscapeCause;
 use crate::kernel::world;
 use proofmark_hooks::{At, Escape, Fence, outside};
 use std::io::{self, ErrorKind};
@@ -54,7 +55,10 @@ pub(super) fn refuse(escape: Escape<'_>) -> Option<io::Error> {
 /// Ends the run as incomplete, if a running process is the caller. The text follows the name of its host.
 pub(super) fn note(text: impl std::fmt::Display) {
     if let Some(Caller::Process(host)) = Caller::current() {
-        world::with(|world| _ = world.shared.escape.set(format!("{} {text}", world.roster.names[host])));
+        world::with(|world| {
+            let text = format!("{} {text}", world.roster.names[host]);
+            _ = world.shared.escape.set(EscapeCause::Unsupported(text));
+        });
     }
 }
 
