@@ -51,6 +51,9 @@ pub use verdict::Verdict;
 #[cfg(unix)]
 pub use {campaign::Run, campaign::SecondChance, campaign::Watch, config::Test, error::Error};
 
+#[cfg(unix)]
+use proofmark_base::lock;
+
 /// Campaigns, for the command line. This is no part of the public API.
 #[cfg(unix)]
 #[doc(hidden)]
@@ -61,10 +64,4 @@ pub mod internal {
     pub use crate::campaign::summary::Summary;
     pub use crate::gaps::KINDS;
     pub use proofmark_scenario::saved::quote;
-}
-
-/// Locks a mutex even after a panic, so that processes can still be killed.
-#[cfg(unix)]
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

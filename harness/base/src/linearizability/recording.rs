@@ -1,8 +1,9 @@
 //! Records histories of real threads.
 
 use super::{Answer, History, OperationId};
+use crate::lock;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// A history that real threads record concurrently.
 ///
@@ -197,9 +198,4 @@ impl<O, R> Client<O, R> {
             _ => false,
         }
     }
-}
-
-/// Locks a mutex, and ignores poisoning: a buffer is consistent whenever it is unlocked.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

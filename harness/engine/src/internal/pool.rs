@@ -3,12 +3,13 @@
 //! The result is that of performing them in order, up to the first failure. The threads are not scoped, since one that
 //! hangs must be left behind.
 
+use proofmark_base::lock;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::memory;
 use proofmark_check::text::bytes;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -93,7 +94,7 @@ pub fn perform<W: Work>(
     round.is_stopped.store(true, Relaxed);
 
     let relevant = round.results.iter().take(round.first_failure.load(Relaxed).saturating_add(1));
-    let results = relevant.filter_map(|result| result.lock().unwrap_or_else(PoisonError::into_inner).take());
+    let results = relevant.filter_map(|result| lock(result).take());
     results.map(|result| result.unwrap_or_else(|text| panic!("outside the code under test: {text}"))).collect()
 }
 
@@ -244,7 +245,7 @@ impl<W: Work> Round<W> {
     /// Stores the result of a job. A hang and the end of its run may both arrive.
     fn finish(&self, index: usize, result: Result<W::Finished, String>) {
         let has_failed = result.as_ref().map_or(true, |run| self.work.ends_search(run));
-        let mut stored = self.results[index].lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = lock(&self.results[index]);
         // Only a failure replaces a result, so that cancelling the later jobs always has a visible reason.
         if stored.is_none() || (has_failed && index < self.first_failure.load(Relaxed)) {
             *stored = Some(result);

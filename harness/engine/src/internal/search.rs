@@ -2,6 +2,7 @@
 
 use super::store::is_valid_name;
 use super::verdict;
+use proofmark_base::lock;
 use proofmark_check::internal::DEADLOCK;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::source_location::Place;
@@ -10,7 +11,7 @@ use proofmark_check::{Options, Outcome, Traversal, panics};
 use proofmark_vocabulary::Constants;
 use std::fmt::{Display, Write as _};
 use std::panic::resume_unwind;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// The check of one model. Its type is erased, so that an edit of the model compiles little code again.
 pub(super) struct ModelCheck<'a> {
@@ -92,7 +93,7 @@ pub(crate) fn print_reservations(name: &str, judgement: &Judgement) {
 /// If the work fails or panics.
 #[track_caller]
 pub fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -> T {
-    let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let turn = lock(&TURN);
     let result = panics::catch(work);
     drop(turn);
 

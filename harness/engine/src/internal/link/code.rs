@@ -4,11 +4,12 @@ use super::filter::Filter;
 use super::inbox::Policy;
 use super::refusals::Refusals;
 use crate::driver::Result;
+use proofmark_base::lock;
 use proofmark_check::{AnyAction, AnyState};
 use std::any::Any;
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 /// The closures of a driver. All are async, so that one loop serves both kinds of code.
 #[derive(Clone, Default)]
@@ -59,7 +60,7 @@ impl Scheduling {
     }
 
     pub(super) fn waiting_actions(&self) -> MutexGuard<'_, Vec<AnyAction>> {
-        self.waiting_actions.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.waiting_actions)
     }
 }
 

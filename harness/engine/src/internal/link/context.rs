@@ -12,10 +12,11 @@ use super::options::{Options, Paces, Walks};
 use super::plan::Plan;
 use super::record::Pace;
 use crate::internal::isolation::Journal;
+use proofmark_base::lock;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::StatePredicate;
 use std::panic::Location;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// The data that all runs of a link share.
 pub(super) struct Context {
@@ -90,6 +91,6 @@ impl Context {
     }
 
     pub(super) fn conditions(&self) -> MutexGuard<'_, Conditions> {
-        self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.conditions)
     }
 }

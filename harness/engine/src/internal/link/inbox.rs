@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write as _};
 use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// The treatment of panics in all runs of a link.
 #[derive(Clone, Default)]
@@ -137,7 +137,7 @@ impl Policy {
     /// Tells the task of a runtime that a call blocks on from a `catch_unwind` of the code's own.
     fn is_of_task(&self, panic: &Panic) -> bool {
         let Some(frames) = &panic.frames else { return false };
-        let mut known = self.is_of_task.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = lock(&self.is_of_task);
         *known.entry(panic.place.clone()).or_insert_with(|| {
             let frames = frames.to_string();
             TASK_FRAMES.iter().any(|name| frames.contains(name))
@@ -277,7 +277,7 @@ impl Inbox {
     }
 
     fn panics(&self) -> MutexGuard<'_, Vec<Panic>> {
-        self.panics.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.panics)
     }
 }
 

@@ -7,8 +7,9 @@ use super::kinds::Kind;
 use super::moves::Moves;
 use super::plan::Plan;
 use super::record::{Fatal, Pace, Record};
+use proofmark_base::lock;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// A run that is to be done.
 #[derive(Clone)]
@@ -72,10 +73,10 @@ pub(super) struct Finished {
 
 impl Monitor {
     pub(super) fn inbox(&self) -> MutexGuard<'_, Option<Arc<Inbox>>> {
-        self.inbox.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.inbox)
     }
 
     pub(super) fn record(&self) -> MutexGuard<'_, Record> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.record)
     }
 }

@@ -8,12 +8,13 @@
 //! has caused it. It also belongs to a test if it has ended a thread that one of the test's runs has started.
 
 use super::inbox::{Inbox, is_at_closed_channel, is_channel_error};
+use proofmark_base::lock;
 use proofmark_base::panic_text::{message_of, place_of, text_of};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::thread;
 
 /// A run's claim to the panics of other threads, which lasts until it is dropped.
@@ -119,7 +120,7 @@ struct Owner {
 
 fn registry() -> MutexGuard<'static, Registry> {
     static REGISTRY: Mutex<Registry> = Mutex::new(Registry { owners: Vec::new(), strays: BTreeMap::new() });
-    REGISTRY.lock().unwrap_or_else(PoisonError::into_inner)
+    lock(&REGISTRY)
 }
 
 #[cfg(target_os = "linux")]
