@@ -260,6 +260,7 @@ impl LoadedModel {
             steps: steps.collect(),
             back_to: request.back_to,
             explanation: None,
+            run: Box::default(),
         })
     }
 }

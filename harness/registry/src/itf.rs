@@ -93,6 +93,9 @@ fn meta(saved: &Saved) -> BTreeMap<&'static str, String> {
     }
     meta.extend(saved.mutant.clone().map(|mutant| ("mutant", mutant)));
     meta.extend(saved.explanation.clone().map(|why| ("explanation", why)));
+    if !saved.run.is_empty() {
+        meta.insert("run", serde_json::to_string(&saved.run).unwrap_or_default());
+    }
     meta.extend(saved.symmetry.then(|| ("symmetry", "true".to_owned())));
     meta
 }

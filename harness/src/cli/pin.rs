@@ -3,6 +3,7 @@
 use super::session::Session;
 use super::{CommandResult, Failure, exit, replay};
 use crate::report::write_atomically;
+use proofmark_input::Kind;
 use proofmark_registry::corpus::CORPUS;
 use proofmark_registry::internal::file_text;
 use proofmark_registry::internal::pin::NO_VIOLATION;
@@ -29,7 +30,11 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr, corpus: Option<&Path
             path.display()
         )));
     }
-    write_atomically(&pinned, file_text(&saved)).map_err(|error| Failure::Usage(error.to_string()))?;
+    // A test may be built with the release that has saved its file, so that file keeps its schema.
+    let original = proofmark_input::read(&path)?;
+    let is_copied = needs_test(&saved) && Kind::of(&original) == Kind::Counterexample;
+    let text = if is_copied { original } else { file_text(&saved) };
+    write_atomically(&pinned, text).map_err(|error| Failure::Usage(error.to_string()))?;
 
     if session.json() {
         let mut line = json!({ "pinned": pinned.display().to_string() });

@@ -1,6 +1,7 @@
 //! The pins in `tests/data` catch their bugs, and pass without them.
 
 mod drivers;
+mod migration;
 mod queue;
 mod threads;
 

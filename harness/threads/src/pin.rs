@@ -1,15 +1,13 @@
 //! The scenarios that run before the search, and the files that store them.
 //!
-//! A file is a counterexample of the kind `threads`, whose steps are the rows of the report. Only its constants are read
-//! again: `scenario` has the text of the scenario with its schedule, and `seed` the seed of the random interleavings.
-//! The constant `test` names the test.
+//! A file is a counterexample of the kind `threads`, whose steps are the rows of the report. Only its
+//! [`ThreadsRun`] and the name of its test are read again.
 
 use crate::protocol::Failure;
 use crate::scenario::{PinError, Scenario};
 use crate::test::Test;
-use proofmark_check::counterexample_file::{self, SCHEMA, Saved};
+use proofmark_check::counterexample_file::{self, Run, Saved, ThreadsRun};
 use proofmark_check::{Counterexample, Options, Step};
-use proofmark_engine::internal::environment::name_test;
 use proofmark_engine::internal::page::Value;
 use proofmark_engine::internal::search::request;
 use proofmark_engine::internal::store::read_pin;
@@ -63,19 +61,10 @@ impl Display for Pin {
 impl Pinned {
     /// Reads a saved failure. Its scenario has no calls if the constructor or the drop fails.
     pub(crate) fn of_saved(saved: &Saved, test: &Test) -> Result<Self, PinError> {
-        if saved.kind != KIND {
+        let Some(ThreadsRun { scenario, seed }) = &saved.run.threads else {
             return Err(PinError::invalid("it is not a failure of a `Threads` test"));
-        }
-        if saved.schema != SCHEMA {
-            return Err(PinError::invalid("it has another version of the format than this program reads"));
-        }
-
-        let constant = |name| match saved.constants.get(name) {
-            Some(Value::Text(value)) => Ok(value),
-            _ => Err(PinError::Invalid(format!("its constant `{name}` is missing or is not a string"))),
         };
-        let seed = constant(SEED)?.parse().map_err(|_| PinError::invalid("its `seed` is not a whole number"))?;
-        Ok(Self { scenario: Scenario::parse(constant(SCENARIO)?, test)?, seed })
+        Ok(Self { scenario: Scenario::parse(scenario, test)?, seed: *seed })
     }
 }
 
@@ -95,14 +84,9 @@ pub(crate) fn saved(test_name: &str, scenario: &str, seed: u64, failure: &Failur
     let found = Counterexample { steps, back_to: None, explanation: Some(explanation) };
     let rule = failure.kind.rule();
     let id = counterexample_file::id(&request, &format!("{test_name} {rule} {scenario} {seed}"), &found);
-    let (_, mut saved) = counterexample_file::keep(&request, rule, KIND, found);
-    saved.constants.insert(SCENARIO.to_owned(), Value::Text(scenario.to_owned()));
-    // An integer of this format has only 63 bits.
-    saved.constants.insert(SEED.to_owned(), Value::Text(seed.to_string()));
-    name_test(&mut saved, test_name);
-    (id, saved)
+    let (_, saved) = counterexample_file::keep(&request, rule, KIND, found);
+    let threads = Some(ThreadsRun { scenario: scenario.to_owned(), seed });
+    (id, saved.with_run(Run { test: Some(test_name.to_owned()), threads, ..Run::default() }))
 }
 
 pub(crate) const KIND: &str = "threads";
-const SCENARIO: &str = "scenario";
-const SEED: &str = "seed";

@@ -62,7 +62,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let output = format!("{START}\nout 0\nerr 0\nout 0\nerr 0\n{END}");
     assert!(found.contains(&output), "{found}");
     let file = file_in(&found);
-    assert!(fs::read_to_string(file).unwrap().contains(r#""seed": "5""#));
+    assert!(fs::read_to_string(file).unwrap().contains(r#""seed": 5"#));
 
     let repeated = run_inner("broken", ("PROOFMARK_PIN", file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(&output), "{repeated}");

@@ -1,6 +1,13 @@
 //! The file format of a counterexample, with everything that is needed to replay it, and its ID.
+//!
+//! Schema 2 adds the field [`Saved::run`]. A file that does not need it keeps schema 1, and so its bytes and its ID.
+//! Whoever reads a file calls [`Saved::migrate`], after which only that field describes the run.
+
+mod run;
+mod schema_1;
 
 pub use super::renamed_properties::current_name;
+pub use run::{CrashRun, NodesRun, Origin, Run, ThreadsRun};
 
 use super::outcome::{Counterexample, Step};
 use super::verdict::{CheckRequest, JudgedProperty, Judgement};
@@ -36,12 +43,22 @@ pub struct Saved {
     /// The index of the step to which a lasso returns.
     #[serde(rename = "loop")]
     pub back_to: Option<usize>,
-    /// Explanation of the violation, if more is known than that the property is false.
+    /// Explanation of the violation, if more is known than that the property is false. It is only for readers.
     pub explanation: Option<String>,
+    /// The run of a test that has failed. Set it with [`Self::with_run`], which also sets the schema.
+    #[serde(default, skip_serializing_if = "Run::is_empty")]
+    pub run: Box<Run>,
 }
 
-/// The version of the format that this program writes and reads.
+/// The version of the format of a file without a [`Run`].
 pub const SCHEMA: u32 = 1;
+/// The version of the format of a file with a [`Run`].
+pub const SCHEMA_WITH_RUN: u32 = 2;
+
+/// Returns whether this program reads a version of the format. Ask before parsing, since a later one has other fields.
+pub fn is_supported(schema: u32) -> bool {
+    (SCHEMA..=SCHEMA_WITH_RUN).contains(&schema)
+}
 
 /// Returns the ID of a counterexample: the model's name and a hash of its identifying content. It is the same on every
 /// run and machine.
@@ -94,6 +111,7 @@ pub fn keep(request: &CheckRequest, property: &str, kind: &str, found: Counterex
         steps: found.steps,
         back_to: found.back_to,
         explanation: found.explanation,
+        run: Box::default(),
     };
     (id, saved)
 }
@@ -118,11 +136,31 @@ pub fn counterexample_of(judgement: &Judgement, property: &JudgedProperty) -> Op
         steps: kept.behaviour.steps.clone(),
         back_to: kept.behaviour.back_to,
         explanation: kept.behaviour.explanation.clone(),
+        run: Box::default(),
     };
     Some((kept.id.clone(), saved))
 }
 
 impl Saved {
+    /// Returns the file with this run, and with the oldest schema that can hold it.
+    #[must_use]
+    pub fn with_run(self, run: Run) -> Self {
+        let schema = if run.is_empty() { SCHEMA } else { SCHEMA_WITH_RUN };
+        Self { schema, run: Box::new(run), ..self }
+    }
+
+    /// Moves the run of a file of schema 1 into its field.
+    ///
+    /// # Errors
+    /// With a clause that says which part of the run is damaged.
+    pub fn migrate(mut self) -> Result<Self, String> {
+        if self.schema != SCHEMA || !self.run.is_empty() {
+            return Ok(self);
+        }
+        let run = schema_1::take_run(&mut self)?;
+        Ok(self.with_run(run))
+    }
+
     /// Returns the constants as `--set` takes them, so that a constant that was added later keeps the bound's value.
     pub fn settings(&self) -> Vec<(String, String)> {
         self.constants.iter().map(|(name, value)| (name.clone(), value.to_string())).collect()

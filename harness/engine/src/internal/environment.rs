@@ -7,7 +7,7 @@
 //! 2. It replays the pin. If that fails, the test has a real failure, and reports it.
 //! 3. If the steps do not fit the test, it calls [`Pin::does_not_fit`], and the test runs as usual.
 //! 4. If they pass, it calls [`Pin::passes`], which tells whether the test ends there. A tool whose files name no
-//!    model adds the test with [`name_test`], and calls [`Pin::passes_in`]. A flaky failure [never ends
+//!    model names the test in their `run`, and calls [`Pin::passes_in`]. A flaky failure [never ends
 //!    it](Pin::did_not_recur).
 
 pub use proofmark_base::variables::{is_selected_alone, unusable_pin};
@@ -16,7 +16,7 @@ use super::store;
 use proofmark_base::variables::{Variables, ends_after_pin, note_unused};
 use proofmark_check::AnyModel;
 use proofmark_check::counterexample_file::{Saved, current_name};
-use proofmark_vocabulary::{Describe, Value};
+use proofmark_vocabulary::Describe;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -97,13 +97,13 @@ impl Pin {
         ends_after_pin(&self.file)
     }
 
-    /// Like [`Self::passes`], but only the test that has [saved the pin](name_test) ends.
+    /// Like [`Self::passes`], but only the test that has saved the pin ends.
     #[must_use]
     pub fn passes_in(&self, test: Option<&str>) -> bool {
-        match self.saved.constants.get(TEST) {
-            Some(Value::Text(own)) if Some(own.as_str()) == test => return self.passes(),
-            Some(Value::Text(other)) => self.does_not_fit(&format!("it passes, but belongs to the test {other}")),
-            _ => self.does_not_fit("it passes, but does not name its test"),
+        match self.saved.run.test.as_deref() {
+            Some(own) if Some(own) == test => return self.passes(),
+            Some(other) => self.does_not_fit(&format!("it passes, but belongs to the test {other}")),
+            None => self.does_not_fit("it passes, but does not name its test"),
         }
         false
     }
@@ -118,10 +118,3 @@ impl Pin {
         note_unused(&self.file, reason);
     }
 }
-
-/// Adds the name of its test to a failure. The ID must depend on it too, or tests would overwrite each other's files.
-pub fn name_test(saved: &mut Saved, test: &str) {
-    saved.constants.insert(TEST.to_owned(), Value::Text(test.to_owned()));
-}
-
-const TEST: &str = "test";

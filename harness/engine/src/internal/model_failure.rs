@@ -9,7 +9,7 @@ use super::page::{Page, Place, Section, Step};
 use super::search::name_in_files;
 use proofmark_check::AnyModel;
 use proofmark_check::behaviour::{self, Replay};
-use proofmark_check::counterexample_file::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::DEADLOCK;
 use proofmark_check::text::{count, plural};
 use proofmark_vocabulary::Describe;
@@ -22,7 +22,7 @@ pub(crate) fn belongs_to(saved: &Saved, name: &str, model: &AnyModel) -> bool {
     } else {
         model.claims().iter().any(|claim| claim.name == saved.property && claim.formula.kind() == saved.kind)
     };
-    saved.schema == SCHEMA && saved.model == name_in_files(name) && has_property
+    saved.model == name_in_files(name) && has_property
 }
 
 /// Replays a pin that [belongs to](belongs_to) a model, whose properties are stated in `file`. Returns whether the test

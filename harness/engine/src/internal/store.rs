@@ -1,9 +1,9 @@
 //! The files of counterexamples, which tests and the command line share.
 
-use proofmark_check::counterexample_file::Saved;
+use proofmark_check::counterexample_file::{SCHEMA, SCHEMA_WITH_RUN, Saved, is_supported};
 use proofmark_check::internal::{WriteError, write_atomically};
 use proofmark_input::text::check_parsed_size;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ impl io::Write for Bounded {
     }
 }
 
-/// Reads a pinned failure.
+/// Reads a pinned failure, and migrates it.
 ///
 /// # Errors
 /// With a clause that says why it cannot be read.
@@ -82,7 +82,18 @@ pub(super) fn is_too_large_for_pin(text: &str) -> bool {
 }
 
 fn parse(text: &str) -> Result<Saved, String> {
-    serde_json::from_str(text).map_err(|error| format!("it is not a saved failure: {error}"))
+    #[derive(Deserialize)]
+    struct Versioned {
+        schema: u32,
+    }
+    if let Ok(Versioned { schema }) = serde_json::from_str(text)
+        && !is_supported(schema)
+    {
+        let supported = format!("versions {SCHEMA} and {SCHEMA_WITH_RUN}");
+        return Err(format!("it has version {schema} of the format, but this program reads {supported}"));
+    }
+    let saved: Saved = serde_json::from_str(text).map_err(|error| format!("it is not a saved failure: {error}"))?;
+    saved.migrate()
 }
 
 fn read_text(file: &Path) -> Result<String, String> {

@@ -159,6 +159,7 @@ impl ExplorerState {
             steps: played.steps.clone(),
             back_to: played.back_to,
             explanation: violated.and_then(|found| found.why.clone()),
+            run: Box::default(),
         };
         self.view(saved, verdict, words)
     }

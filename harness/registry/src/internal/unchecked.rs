@@ -1,6 +1,5 @@
 //! Saved failures that a program can show but not check, because it lacks their model, their driver or their test.
 
-use super::driver;
 use crate::Registry;
 use crate::replay::{model_of, read};
 use crate::store::Saved;
@@ -80,16 +79,7 @@ impl Unchecked {
 
 /// Returns whether only a test can repeat a failure, since no registry can hold tests of its kind.
 pub fn needs_test(saved: &Saved) -> bool {
-    ["nodes", "threads"].contains(&saved.kind.as_str()) || is_of_crash_points(saved)
-}
-
-/// Returns whether a test of crash points has saved a failure.
-///
-/// Such a file has the kind and the properties of a driver's failure. In every release, only its explanation differs,
-/// which starts with the faults, as in `after a crash, `. That of a driver starts with the symptom.
-pub(crate) fn is_of_crash_points(saved: &Saved) -> bool {
-    let explanation = saved.explanation.as_deref().unwrap_or_default();
-    saved.kind == driver::KIND && ["after ", "without a fault, "].iter().any(|start| explanation.starts_with(start))
+    ["nodes", "threads"].contains(&saved.kind.as_str()) || saved.run.crash_points.is_some()
 }
 
 /// Returns the failure in the text of a file, if only a test can repeat it.

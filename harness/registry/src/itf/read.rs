@@ -7,7 +7,7 @@
 use super::WHOLE;
 use crate::replay::Spans;
 use proofmark_check::Step;
-use proofmark_check::counterexample_file::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::{Run, SCHEMA, Saved};
 use proofmark_input::excerpt::{Wrong, describe, first_of, offset, place_of};
 use proofmark_vocabulary::Value;
 use serde::Deserialize;
@@ -64,6 +64,13 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
         steps,
         back_to: document.back_to.map(|start| parse(text, start.get())).transpose()?.flatten(),
         explanation: said("explanation")?,
+        run: Box::default(),
+    };
+    let run: Run = match said("run")? {
+        Some(json) => {
+            serde_json::from_str(&json).map_err(|error| Wrong::new(NOT_ITF, describe(&error), place("run")))?
+        }
+        None => Run::default(),
     };
     let spans = Spans {
         model: place("model"),
@@ -74,7 +81,7 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
         steps: 0..0,
         back_to: document.back_to.map_or(0..0, |start| offset(text, start.get())),
     };
-    Ok((saved, spans))
+    Ok((saved.with_run(run), spans))
 }
 
 /// The constants, which are JSON within a text, or JSON in files of the first version.

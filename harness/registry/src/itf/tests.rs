@@ -1,6 +1,7 @@
 use super::*;
 use itf::de::{As, Integer};
 use proofmark_check::Step;
+use proofmark_check::counterexample_file::{Origin, Run};
 use proptest::prelude::*;
 use serde::Deserialize;
 
@@ -19,6 +20,7 @@ fn saved(states: Vec<Value>) -> Saved {
         steps: states.into_iter().enumerate().map(step).collect(),
         back_to: Some(1),
         explanation: None,
+        run: Box::default(),
     }
 }
 
@@ -188,6 +190,13 @@ fn any_value() -> impl Strategy<Value = Value> {
             (names(), inner).prop_map(|(tag, value)| Value::record([("tag", tag.into()), ("value", value)])),
         ]
     })
+}
+
+#[test]
+fn the_run_of_a_driver_is_read_back() {
+    let origins = vec![Origin { seed: u64::MAX, moves: vec![true, false] }];
+    let kept = saved(vec![every_kind()]).with_run(Run { origins, is_flaky: true, ..Run::default() });
+    assert_eq!(read(&trace(&kept).to_string()).ok().map(|(back, _)| back), Some(kept));
 }
 
 proptest! {

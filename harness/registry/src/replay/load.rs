@@ -1,11 +1,11 @@
 //! Reads a counterexample, as it is kept or in ITF. Whatever the file holds, it is read or refused at the line that is wrong.
 
 use super::migrate::remove_lost_flags;
-use crate::internal::unchecked::{is_of_crash_points, needs_test};
+use crate::internal::unchecked::needs_test;
 use crate::internal::{Recheck, Status, driver};
 use crate::itf;
 use crate::{Case, InputError, ModelEntry, Registry};
-use proofmark_check::counterexample_file::{SCHEMA, Saved, current_name};
+use proofmark_check::counterexample_file::{SCHEMA, SCHEMA_WITH_RUN, Saved, current_name, is_supported};
 use proofmark_input::excerpt::{FileError, Wrong, describe, first_of, offset, place_of};
 use proofmark_input::{self as input, Kind};
 use serde::Deserialize;
@@ -91,7 +91,7 @@ pub fn current_property<'a>(registry: &Registry, saved: &'a Saved) -> &'a str {
     current_name(&saved.property, stated)
 }
 
-/// Reads the text of a file in either format, without a look at its model.
+/// Reads the text of a file in either format and migrates it, without a look at its model.
 pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
     let (saved, spans) = match Kind::of(text) {
         Kind::Counterexample => parse_saved(text)?,
@@ -105,6 +105,7 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
             ));
         }
     };
+    let saved = saved.migrate().map_err(|why| Wrong::new("this saved failure is damaged", why, first_of(text, 0)))?;
     if saved.steps.is_empty() {
         return Err(Wrong::new("this counterexample has no steps", "add at least the initial state", spans.steps));
     }
@@ -118,8 +119,11 @@ pub(crate) fn read(text: &str) -> Result<(Saved, Spans), Wrong> {
 /// Returns the model that a file names, or that of its driver.
 pub(crate) fn model_of<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a ModelEntry, InputError> {
     if needs_test(saved) {
-        let source =
-            if is_of_crash_points(saved) { "crash points".to_owned() } else { format!("the kind `{}`", saved.kind) };
+        let source = if saved.run.crash_points.is_some() {
+            "crash points".to_owned()
+        } else {
+            format!("the kind `{}`", saved.kind)
+        };
         return Err(InputError::new(format!(
             "only its test can repeat a failure of {source}\n  add this file to that test as a pin"
         )));
@@ -186,9 +190,9 @@ fn parse_saved(text: &str) -> Result<(Saved, Spans), Wrong> {
         #[serde(borrow, rename = "loop")]
         back_to: Option<&'a RawValue>,
     }
-    if let Some((other, place)) = version(text).filter(|(version, _)| *version != SCHEMA) {
+    if let Some((other, place)) = version(text).filter(|(version, _)| !is_supported(*version)) {
         let what = format!("unsupported version {other} of the counterexample format");
-        return Err(Wrong::new(what, format!("only version {SCHEMA} is supported"), place));
+        return Err(Wrong::new(what, format!("only versions {SCHEMA} and {SCHEMA_WITH_RUN} are supported"), place));
     }
     let malformed = |error: serde_json::Error| {
         Wrong::new("this is not a counterexample file", describe(&error), place_of(&error, text))

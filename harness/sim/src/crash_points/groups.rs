@@ -9,7 +9,7 @@ use super::output::Rerun;
 use super::report::Numbers;
 use super::search::{Search, Stop};
 use super::severity::{Milder, Severity, find_milder};
-use super::shrink::{FLAKY, Shrunk, shrink};
+use super::shrink::{Shrunk, shrink};
 use super::test::Test;
 use super::{advice, events, page, pins, report};
 use crate::campaign::statics;
@@ -43,7 +43,7 @@ pub(super) struct Filter {
     pub(super) reported: Vec<(String, Rank)>,
     /// The only cause that is of interest, if a power loss shows it.
     pub(super) wanted: Option<String>,
-    /// The lines of a pin that name its causes, if only those are of interest.
+    /// The causes of a pin, if only those are of interest.
     pub(super) pinned: Vec<String>,
 }
 
@@ -273,7 +273,7 @@ impl Filter {
     }
 
     fn is_pinned(&self, cause: &str) -> bool {
-        !self.pinned.is_empty() && self.pinned.contains(&pins::cause_line(cause))
+        self.pinned.iter().any(|pinned| pinned == cause)
     }
 
     /// Returns whether a group has one of these causes, and a failure that is no harsher than this one.
@@ -311,15 +311,12 @@ fn divergence(search: &Search<'_>, shrunk: &Shrunk, group: &Group) -> Option<Div
         Err(Stop::Timeout | Stop::Incomplete(_)) => return None,
     };
     let mut divergence = search.link.divergence(&path, &run.ended, failure.symptom(), report::headline(failure));
-    divergence.needs = pins::needs(failure);
-    if shrunk.is_flaky() {
-        divergence.needs.push(FLAKY.to_owned());
-    }
 
     // Two groups may have the same actions. Each needs a file of its own, which repeats that group.
     let own_causes = search.all_causes(failure);
-    divergence.needs.extend(own_causes.first().into_iter().chain(group.causes.first()).map(|it| pins::cause_line(it)));
-    divergence.needs.dedup();
+    let mut causes: Vec<_> = own_causes.first().into_iter().chain(group.causes.first()).cloned().collect();
+    causes.dedup();
+    pins::add_run(&mut divergence, shrunk, causes);
     Some(divergence)
 }
 

@@ -37,8 +37,6 @@ impl Numbers {
 }
 
 /// Returns a clause such as ``after a crash, the code panics in `reopen` ``.
-///
-/// The registry recognises a saved failure of crash points by the first words, `after` or `without a fault`.
 pub(super) fn headline(failure: &Failure) -> String {
     let mut causes = Vec::new();
     if failure.has_slow_call() {

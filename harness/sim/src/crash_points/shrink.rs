@@ -156,6 +156,5 @@ fn is_reported(search: &Search<'_>, failure: &Failure) -> bool {
     !failure.has_fault() && search.filter.has_reported(failure, cause_of_error(failure).as_slice())
 }
 
-/// Saved failures have this text too, and their pins are told by it.
 pub(super) const FLAKY: &str = "It did not fail again on the same files. If instances of the code share a `static`, \
                                 such as a table of open paths, set `threads(1)`.";

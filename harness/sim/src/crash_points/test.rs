@@ -287,7 +287,7 @@ impl Test<'_> {
         self.paths = &paths[..1];
         self.ends_after_pins = true;
 
-        self.search.filter.pinned = pins::cause_lines(pin);
+        self.search.filter.pinned = pins::causes(pin);
         if !self.search.filter.pinned.is_empty() {
             self.find_failure()?;
             // The search remembers the crash points whose failures it has skipped.

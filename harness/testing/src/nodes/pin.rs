@@ -1,8 +1,7 @@
 //! Saves a failure, and repeats it.
 //!
-//! The file is a counterexample of the kind `nodes`, whose steps are the lines of the report. Its constant `run` is a
-//! list of JSON texts: a [`Header`], and then each [`Numbered`] event. The recovery follows from the events, so it is not
-//! stored. Older files have those texts as the actions of their steps. The constant `test` names the test.
+//! The file is a counterexample of the kind `nodes`, whose steps are the lines of the report. Only its [`NodesRun`],
+//! its flakiness and the name of its test are read again.
 
 use crate::nodes::checker::{FailureKind, Purpose, model};
 use crate::nodes::clock::MAX_START;
@@ -13,34 +12,19 @@ use crate::nodes::shrink::{MAX_REPETITIONS, Shrunk};
 use crate::nodes::test::Test;
 use crate::nodes::world::Setup;
 use crate::nodes::{Coverage, Fault, page, report};
-use proofmark_check::counterexample_file::{self, SCHEMA, Saved};
+use proofmark_check::counterexample_file::{self, NodesRun, Run, Saved};
 use proofmark_check::{Counterexample, Options, Step};
-use proofmark_engine::internal::environment::{Environment, name_test, unusable_pin};
+use proofmark_engine::internal::environment::{Environment, unusable_pin};
 use proofmark_engine::internal::page::Files;
 use proofmark_engine::internal::search::request;
 use proofmark_engine::internal::store::read_pin;
 use proofmark_vocabulary::Value;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// The conditions under which the events have failed.
-#[derive(Serialize, Deserialize)]
-struct Header {
-    version: u32,
-    nodes: usize,
-    seed: u64,
-    /// The nanoseconds at which each node's clock starts. In version 1, all start at zero.
-    #[serde(default)]
-    clocks: Vec<u64>,
-    /// The names of the specifications, by the indices in the events.
-    specifications: Vec<String>,
-    /// The [features] of the test that the failure relies on.
-    needs: Vec<String>,
-    is_flaky: bool,
-}
 
 /// A pin whose runs have passed.
 struct Passed {
@@ -62,29 +46,24 @@ enum Refusal {
 pub(crate) fn save(test: &Test, shrunk: &Shrunk) -> Files {
     let failed = &shrunk.failed;
     let setup = failed.trace.setup;
-    let header = Header {
-        version: VERSION,
-        nodes: setup.servers,
+    let nodes = NodesRun {
+        servers: setup.servers,
         seed: setup.seed,
         clocks: setup.clocks[..setup.servers + test.clients].to_vec(),
         specifications: test.specifications.iter().map(|specification| specification.name.clone()).collect(),
         needs: features(test, Some(failed)),
-        is_flaky: shrunk.is_flaky,
+        events: failed.events().iter().map(|event| json!(event)).collect(),
     };
-    let texts: Vec<_> = std::iter::once(json(&header)).chain(failed.events().iter().map(json)).collect();
+    let run = Run { test: test.name.clone(), is_flaky: shrunk.is_flaky, nodes: Some(nodes), ..Run::default() };
 
     // The ID depends on the test and the run, and not on its wording.
-    let steps = texts.iter().cloned().map(step).collect();
-    let found = Counterexample { steps, back_to: None, explanation: Some(failed.failure.headline()) };
-    let request = request(KIND, &Options::default());
     let rule = &failed.failure.rule;
-    let id = counterexample_file::id(&request, &format!("{} {rule}", test.name.as_deref().unwrap_or_default()), &found);
-    let (_, mut saved) = counterexample_file::keep(&request, rule, KIND, found);
-    if let Some(name) = &test.name {
-        name_test(&mut saved, name);
-    }
-    saved.constants.insert(RUN.to_owned(), Value::List(texts.into_iter().map(Value::Text).collect()));
-    saved.steps = readable_steps(failed);
+    let identity = format!("{rule} {}", serde_json::to_string(&run).unwrap_or_default());
+    let found = Counterexample { steps: Vec::new(), back_to: None, explanation: Some(failed.failure.headline()) };
+    let request = request(KIND, &Options::default());
+    let id = counterexample_file::id(&request, &identity, &found);
+    let (_, saved) = counterexample_file::keep(&request, rule, KIND, found);
+    let saved = Saved { steps: readable_steps(failed), ..saved.with_run(run) };
     page::of(test, shrunk).save(&id, &saved)
 }
 
@@ -124,18 +103,19 @@ pub(crate) fn replay_requested(context: &Arc<Context>, environment: &Environment
 
 fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, Refusal> {
     let test = &context.test;
-    let (header, mut events) = read(saved).map_err(Refusal::Malformed)?;
-    adapt(test, &header, &mut events).map_err(Refusal::Needs)?;
+    let (stored, mut events) = read(saved).map_err(Refusal::Malformed)?;
+    let is_flaky = saved.run.is_flaky;
+    adapt(test, stored, &mut events).map_err(Refusal::Needs)?;
     let mut may_lack_crash = !test.may_crash.is_empty() && events.iter().any(is_crash);
     let is_restricted = test.may_stay_down.is_some() || !test.may_crash.is_empty();
     let mut lacks_stop = is_restricted && events.iter().any(|numbered| matches!(numbered.event, Event::Stop(_)));
 
-    let mut setup = Setup::new(header.nodes, header.seed);
-    setup.clocks[..header.clocks.len()].copy_from_slice(&header.clocks);
+    let mut setup = Setup::new(stored.servers, stored.seed);
+    setup.clocks[..stored.clocks.len()].copy_from_slice(&stored.clocks);
     let exact = Job::replay(setup, &events).told();
     // After a change of the code, the messages that matter may be sent by other events.
     let loose = Job { source: Source::LooseTrace(events), ..exact.clone() };
-    let runs = if header.is_flaky { MAX_REPETITIONS } else { 2 };
+    let runs = if is_flaky { MAX_REPETITIONS } else { 2 };
     let mut coverage = Coverage::default();
     for job in [exact, loose].into_iter().cycle().take(runs) {
         let run = context.perform_one(job);
@@ -150,7 +130,7 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
             if failed.failure.kind == FailureKind::Memory {
                 return Err(Refusal::Fails(report::out_of_memory(&failed.failure)));
             }
-            let shrunk = Shrunk { failed, is_flaky: header.is_flaky, is_cut_short: false };
+            let shrunk = Shrunk { failed, is_flaky, is_cut_short: false };
             context.print_output(&shrunk);
             let lines = page::of(test, &shrunk).save_for_pin(file).lines;
             return Err(Refusal::Fails(format!("{}\n{lines}", report::text(test, &shrunk))));
@@ -163,15 +143,11 @@ fn replay(context: &Arc<Context>, file: &Path, saved: &Saved) -> Result<Passed, 
     if lacks_stop {
         return Err(Refusal::Needs("a permanent crash that `may_stay_down` and `may_crash` allow".to_owned()));
     }
-    Ok(Passed { coverage, was_flaky: header.is_flaky })
+    Ok(Passed { coverage, was_flaky: is_flaky })
 }
 
 fn is_crash(numbered: &Numbered) -> bool {
     matches!(numbered.event, Event::Crash { .. } | Event::CrashInStep { .. })
-}
-
-fn json(content: &impl Serialize) -> String {
-    serde_json::to_string(content).unwrap_or_default()
 }
 
 /// Returns the steps for a program that shows the file without the test.
@@ -242,31 +218,19 @@ fn features(test: &Test, failed: Option<&Failed>) -> Vec<String> {
     features
 }
 
-fn read(saved: &Saved) -> Result<(Header, Vec<Numbered>), String> {
-    if saved.kind != KIND {
-        return Err("it is not a failure of a `Nodes` test".to_owned());
-    }
-    let texts: Vec<_> = match saved.constants.get(RUN) {
-        Some(Value::List(texts)) => texts.iter().map(|it| if let Value::Text(text) = it { text } else { "" }).collect(),
-        _ => saved.steps.iter().map(|step| step.action.as_deref().unwrap_or_default()).collect(),
-    };
-    let mut actions = texts.into_iter();
-    let header: Header = serde_json::from_str(actions.next().unwrap_or_default())
-        .map_err(|error| format!("its run has no header: {error}"))?;
-    if saved.schema != SCHEMA || !(1..=VERSION).contains(&header.version) {
-        return Err("it has another version of the format than this program reads".to_owned());
-    }
-    if header.clocks.len() > MAX_NODES || header.clocks.iter().any(|&time| time > MAX_START) {
+fn read(saved: &Saved) -> Result<(&NodesRun, Vec<Numbered>), String> {
+    let stored = saved.run.nodes.as_ref().ok_or("it is not a failure of a `Nodes` test")?;
+    if stored.clocks.len() > MAX_NODES || stored.clocks.iter().any(|&time| time > MAX_START) {
         return Err("its clocks are out of range".to_owned());
     }
 
     let mut events: Vec<Numbered> = Vec::new();
-    for (index, action) in (1..).zip(actions) {
-        let numbered: Numbered =
-            serde_json::from_str(action).map_err(|error| format!("step {index} is not an event: {error}"))?;
+    for (index, event) in (1..).zip(&stored.events) {
+        let numbered =
+            Numbered::deserialize(event).map_err(|error| format!("step {index} is not an event: {error}"))?;
         let is_in_range = match numbered.event {
             Event::Request { specification, random, .. } => {
-                specification < header.specifications.len() && random < RANDOM_LIMIT
+                specification < stored.specifications.len() && random < RANDOM_LIMIT
             }
             Event::Crash { random, .. } | Event::CrashInStep { random, .. } => random < RANDOM_LIMIT,
             _ => true,
@@ -277,19 +241,19 @@ fn read(saved: &Saved) -> Result<(Header, Vec<Numbered>), String> {
         }
         events.push(numbered);
     }
-    Ok((header, events))
+    Ok((stored, events))
 }
 
 /// Gives the requests the indices of this test's specifications, or returns what the test lacks.
-fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), String> {
-    if !test.sizes.contains(&header.nodes) {
-        return Err(format!("{} in `sizes`", header.nodes));
+fn adapt(test: &Test, stored: &NodesRun, events: &mut [Numbered]) -> Result<(), String> {
+    if !test.sizes.contains(&stored.servers) {
+        return Err(format!("{} in `sizes`", stored.servers));
     }
     let features = features(test, None);
-    if let Some(missing) = header.needs.iter().find(|need| !features.contains(need)) {
+    if let Some(missing) = stored.needs.iter().find(|need| !features.contains(need)) {
         return Err(missing.clone());
     }
-    let latest = header.clocks.iter().copied().max().unwrap_or(0);
+    let latest = stored.clocks.iter().copied().max().unwrap_or(0);
     if test.max_offset.is_some_and(|bound| latest > bound) {
         return Err(format!("a `max_offset` of {:?}", Duration::from_nanos(latest)));
     }
@@ -298,22 +262,22 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
     let mut stops = 0;
     for step in &*events {
         match step.event {
-            Event::Stop(node) if node < header.nodes => stopped += 1,
-            Event::Recall(node) if node < header.nodes => stopped = stopped.saturating_sub(1),
+            Event::Stop(node) if node < stored.servers => stopped += 1,
+            Event::Recall(node) if node < stored.servers => stopped = stopped.saturating_sub(1),
             _ => {}
         }
         stops = stops.max(stopped);
     }
-    if stops > test.max_stopped(header.nodes) {
-        return Err(format!("`tolerated_failures` of {stops} for {} nodes", header.nodes));
+    if stops > test.max_stopped(stored.servers) {
+        return Err(format!("`tolerated_failures` of {stops} for {} nodes", stored.servers));
     }
 
     for Numbered { event, .. } in events {
-        if event.last_node() >= header.nodes + test.clients {
+        if event.last_node() >= stored.servers + test.clients {
             return Err(format!("node {}", event.last_node()));
         }
         if let Event::Request { specification, .. } = event {
-            let name = &header.specifications[*specification];
+            let name = &stored.specifications[*specification];
             let index = test.specifications.iter().position(|specification| specification.name == *name);
             *specification = index.ok_or_else(|| format!("`{name}`"))?;
         }
@@ -322,5 +286,3 @@ fn adapt(test: &Test, header: &Header, events: &mut [Numbered]) -> Result<(), St
 }
 
 const KIND: &str = "nodes";
-const RUN: &str = "run";
-const VERSION: u32 = 2;

@@ -49,7 +49,7 @@ fn a_state_machine_gets_crash_points_and_pins() {
     };
     let report = fails(test(Some(Bug::NoSync), None), &["Reference diverges", "Set("]);
     let pin = report.lines().find_map(|line| line.strip_prefix("saved as: "));
-    assert!(std::fs::read_to_string(pin.unwrap()).unwrap().contains("Origins of the generated actions"));
+    assert!(std::fs::read_to_string(pin.unwrap()).unwrap().contains(r#""origins": ["#));
 
     let coverage = test(None, pin).assert_ok();
     assert!(coverage.tour.generated >= 3 && coverage.states > 3, "{coverage}");

@@ -167,7 +167,7 @@ fn a_pin_that_is_flaky_or_ends_early_does_not_end_the_test() {
     let report = in_child(&[(PLANT, "1")]).unwrap_err();
     let saved: Value = serde_json::from_slice(&fs::read(values(&report, "saved as: ")[0]).unwrap()).unwrap();
     let mut flaky = saved.clone();
-    flaky["explanation"] = "The code is flaky".into();
+    flaky["run"]["is_flaky"] = true.into();
     let mut longer = saved.clone();
     longer["steps"].as_array_mut().unwrap().push(saved["steps"][1].clone());
 

@@ -96,7 +96,7 @@ fn a_pin_that_an_editor_has_saved_works_or_names_the_cause() {
     let damaged: [(Vec<u8>, &str); 4] = [
         (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "byte-order mark; save it as UTF-8"),
         (text[..100].into(), "it is not a saved failure: EOF"),
-        (text.replace("\"schema\": 1", "\"schema\": 2").into(), "it has version 2 of the format"),
+        (text.replace("\"schema\": 1", "\"schema\": 3, \"new\": 0").into(), "it has version 3 of the format"),
         (text.replace("\"driver\"", "\"always\"").into(), "it is a counterexample of a model"),
     ];
     for (bytes, cause) in damaged {

@@ -102,8 +102,8 @@ fn sees(expected: &[&str], network: Network, contract: impl Fn(Nodes<Probe, Disk
 /// Returns a pin with random events, whatever the contract. Users have stored these names, so they must stay.
 fn with_random_events(pin: &Path) -> String {
     let mut pin: Value = serde_json::from_slice(&fs::read(pin).unwrap()).unwrap();
-    let run = pin["constants"]["run"].as_array_mut().unwrap();
-    run.truncate(1);
+    let run = pin["run"]["nodes"]["events"].as_array_mut().unwrap();
+    run.clear();
 
     let mut rng = Rng::with_seed(1);
     for number in 1..400 {
@@ -129,7 +129,7 @@ fn with_random_events(pin: &Path) -> String {
             18 => json!({"Recall": node}),
             _ => json!({"Deliver": message}),
         };
-        run.push(json!({"number": number, "event": event}).to_string().into());
+        run.push(json!({"number": number, "event": event}));
     }
     pin.to_string()
 }

@@ -109,7 +109,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let changed = directory.path().join("pin.json");
     for (old, new, note) in [
         (r#""test": ""#, r#""test": "other::"#, "belongs to the test other::"),
-        (r#"is_flaky\":false"#, r#"is_flaky\":true"#, "its flaky failure did not recur"),
+        (r#"is_flaky": false"#, r#"is_flaky": true"#, "its flaky failure did not recur"),
     ] {
         fs::write(&changed, fs::read_to_string(&file).unwrap().replace(old, new)).unwrap();
         let output = run_inner("mended", ("PROOFMARK_PIN", changed.to_str().unwrap()));

@@ -1,13 +1,13 @@
 //! A failed run, as text and as a file.
 
 use super::code::Code;
-use super::generator::{self, Origin};
+use super::generator;
 use super::graph::Graph;
 use super::record::{Cause, Record};
 use super::transcript::{self, Failure, Rule, Transcript};
 use crate::internal::search::request;
 use crate::internal::steps::{self, plain, plain_lines};
-use proofmark_check::counterexample_file::{self, Saved};
+use proofmark_check::counterexample_file::{self, Run, Saved};
 use proofmark_check::text::{abridge, count, plural};
 use proofmark_check::{Counterexample, Options, Step};
 use proofmark_vocabulary::Value;
@@ -29,12 +29,12 @@ pub struct Divergence {
     pub failure: Failure,
     /// Sentences about its shrinking and its repetitions.
     pub remarks: Vec<String>,
-    /// Sentences about the faults that it needs besides its steps.
+    /// Sentences about its faults and causes, for the readers of its file.
     pub needs: Vec<String>,
     /// The file, if the run is one of the driver's pins.
     pub pinned_in: Option<PathBuf>,
-    /// The origin of each request, if they are generated.
-    pub(super) origins: Vec<Origin>,
+    /// The part of its file that a pin needs besides the steps.
+    pub run: Box<Run>,
     /// The remark that it does not always repeat, if there is one.
     pub(super) flakiness: Option<String>,
 }
@@ -49,8 +49,8 @@ impl Divergence {
             remarks.push(OMITTED_VARIABLE.to_owned());
         }
         remarks.extend(possible_cause_in_test(code, cause).map(str::to_owned));
-        let origins = generator::origins(&record.requests);
-        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None, origins, flakiness: None }
+        let run = Box::new(Run { origins: generator::origins(&record.requests), ..Run::default() });
+        Self { transcript, failure, remarks, needs: Vec::new(), pinned_in: None, run, flakiness: None }
     }
 
     /// Adds the remark that the failure does not always repeat. `evidence` continues its sentence.
@@ -58,6 +58,7 @@ impl Divergence {
         let remark = format!("{FLAKY}: {evidence}");
         self.remarks.push(remark.clone());
         self.flakiness = Some(remark);
+        self.run.is_flaky = true;
     }
 
     /// Returns the headline of the failure, and then indented lines with its differences or its message. The user's
@@ -136,16 +137,15 @@ impl Divergence {
             steps.push(Step { action: step.request.clone(), kind: step.kind.clone(), state: step.state.clone() });
         }
 
-        // A pin reads these lines, so failures that differ only in them must not replace each other's files.
+        // Failures that differ only in their runs must not replace each other's files.
         let mut identity = self.failure.rule.name().to_owned();
         let mut explanation = self.explanation();
         for need in &self.needs {
             identity += need;
             let _ = write!(explanation, "\n{need}");
         }
-        if !self.origins.is_empty() {
+        if !self.run.origins.is_empty() {
             identity += "generated";
-            let _ = write!(explanation, "\n{}", generator::write_origins(&self.origins));
         }
         if let Some(remark) = &self.flakiness {
             identity += FLAKY;
@@ -156,13 +156,8 @@ impl Divergence {
         let found = Counterexample { steps, back_to: None, explanation: Some(explanation) };
         let id = counterexample_file::id(&request, &identity, &found);
         let (_, saved) = counterexample_file::keep(&request, self.failure.rule.name(), KIND, found);
-        (id, saved)
+        (id, saved.with_run(Run::clone(&self.run)))
     }
-}
-
-/// Returns whether a saved failure did not always repeat. The format has no field for that.
-pub(super) fn was_flaky(saved: &Saved) -> bool {
-    saved.explanation.iter().flat_map(|text| text.lines()).any(|line| line.starts_with(FLAKY))
 }
 
 /// Returns a remark about a failure that correct code can have too, because of the way in which it is tested.

@@ -6,11 +6,11 @@
 
 mod text;
 
+pub(super) use proofmark_check::counterexample_file::Origin;
+
 use fastrand::Rng;
 use proofmark_check::internal::{annotate, annotation, debug_line};
 use proofmark_check::{AnyAction, AnyState};
-use serde::{Deserialize, Serialize};
-use std::fmt::Write as _;
 
 /// A source of actions, such as a strategy of proptest.
 pub trait Generator: Send + Sync {
@@ -36,14 +36,6 @@ pub trait Tree {
     fn complicate(&mut self) -> bool;
 }
 
-/// The way in which a generator has arrived at an action.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Origin {
-    seed: u64,
-    /// For each move in the tree, whether it has simplified the action.
-    moves: Vec<bool>,
-}
-
 /// A tree with the origin of its current action.
 pub(super) struct Shrinking {
     tree: Box<dyn Tree>,
@@ -59,21 +51,10 @@ pub(super) enum Wanted<'a> {
     Text(&'a str),
 }
 
-impl Origin {
-    pub(super) fn of_seed(seed: u64) -> Self {
-        Self { seed, moves: Vec::new() }
-    }
-
-    /// Returns the origin before any shrinking.
-    pub(super) fn start(&self) -> Self {
-        Self::of_seed(self.seed)
-    }
-}
-
 impl Shrinking {
     /// Returns the tree at an origin.
     pub(super) fn resume(generator: &dyn Generator, state: &AnyState, origin: &Origin) -> Option<Self> {
-        let mut shrinking = Self { tree: generator.draw(state, origin.seed)?, origin: origin.start() };
+        let mut shrinking = Self { tree: generator.draw(state, origin.seed)?, origin: Origin::of_seed(origin.seed) };
         for &simplifies in &origin.moves {
             if !shrinking.advance(simplifies) {
                 return None;
@@ -164,41 +145,6 @@ pub(super) fn find(
     }
     None
 }
-
-/// Returns the line of a saved failure that has the origins of its steps.
-///
-/// Each origin is a seed in hexadecimal, followed by `-` for each simplification and `+` for each complication.
-pub(super) fn write_origins(origins: &[Origin]) -> String {
-    let mut line = format!("{HEADER}{VERSION}:");
-    for Origin { seed, moves } in origins {
-        let _ = write!(line, " {seed:x}");
-        line.extend(moves.iter().map(|&simplifies| if simplifies { '-' } else { '+' }));
-    }
-    line
-}
-
-/// Reads the origins in the explanation of a saved failure with this many steps. It has none for listed actions.
-pub(super) fn read_origins(explanation: &str, steps: usize) -> Result<Vec<Origin>, String> {
-    let Some(line) = explanation.lines().find_map(|line| line.strip_prefix(HEADER)) else { return Ok(Vec::new()) };
-    let (version, words) = line.split_once(':').ok_or(DAMAGED)?;
-    if version != VERSION {
-        return Err(format!("its generated actions have version {version}, but this program reads version {VERSION}"));
-    }
-
-    let read = |word: &str| {
-        let seed = word.trim_end_matches(['-', '+']);
-        let moves = word[seed.len()..].chars().map(|sign| sign == '-').collect();
-        Some(Origin { seed: u64::from_str_radix(seed, 16).ok()?, moves })
-    };
-    let mut origins: Vec<_> = words.split_whitespace().map(read).collect::<Option<_>>().ok_or(DAMAGED)?;
-    // The texts decide, so a user may add or remove steps.
-    origins.resize(steps, Origin::default());
-    Ok(origins)
-}
-
-const HEADER: &str = "Origins of the generated actions, version ";
-const VERSION: &str = "1";
-const DAMAGED: &str = "the origins of its generated actions are damaged";
 
 /// Numbers of actions that a search looks at.
 const SHORT_SEARCH: usize = 128;

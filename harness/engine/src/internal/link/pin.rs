@@ -2,7 +2,7 @@
 
 use super::Link;
 use super::context::{Context, Invariants};
-use super::divergence::{self, Divergence, KIND};
+use super::divergence::{Divergence, KIND};
 use super::experiments::scheduling;
 use super::generator::{self, Origin, Wanted};
 use super::graph::{Graph, Growth};
@@ -14,7 +14,7 @@ use super::shrink::run_alone;
 use super::transcript::{Rule, Transcript};
 use crate::internal::gaps::{Gap, partial_pin};
 use crate::internal::store::read_pin;
-use proofmark_check::counterexample_file::{SCHEMA, Saved};
+use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, Watch, state_text};
 use proofmark_vocabulary::{Describe, Model};
@@ -72,18 +72,19 @@ pub(super) fn judge(
 }
 
 pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Replay, String> {
-    if saved.schema != SCHEMA {
-        return Err(format!("it has version {} of the format, but this program reads version {SCHEMA}", saved.schema));
-    }
     if saved.kind != KIND {
         return Err("it is a counterexample of a model, not a failure of the code".to_owned());
     }
     let (first, rest) = saved.steps.split_first().ok_or("it has no steps")?;
     let script: Option<Vec<_>> = rest.iter().map(|step| step.action.clone()).collect();
     let script = script.ok_or("one of its steps has no action")?;
-    let origins = generator::read_origins(saved.explanation.as_deref().unwrap_or_default(), script.len())?;
-    if !origins.is_empty() && link.roles.generator.is_none() {
-        return Ok(Replay::Stale("its actions are generated, but the driver has no `generate`".to_owned()));
+    let mut origins = saved.run.origins.clone();
+    if !origins.is_empty() {
+        if link.roles.generator.is_none() {
+            return Ok(Replay::Stale("its actions are generated, but the driver has no `generate`".to_owned()));
+        }
+        // The texts decide, so a user may add or remove steps.
+        origins.resize(script.len(), Origin::default());
     }
 
     // With a single initial state, a pin survives a change of the model's variables.
@@ -96,7 +97,8 @@ pub(super) fn replay(link: &Link, saved: &Saved, watch: &dyn Watch) -> Result<Re
     let context = link.context(graph, Invariants::InAllRuns);
     let job = context.job(initial, Plan::of_script(&script, &origins), 0, Mode::Detailed);
     let mut farthest = Record::default();
-    let was_flaky = divergence::was_flaky(saved);
+    // A failure of crash points needs its faults, so more runs without them would not bring it back.
+    let was_flaky = saved.run.is_flaky && saved.run.crash_points.is_none();
     let tries = if was_flaky || !link.roles.is_deterministic() { TRIES } else { 1 };
     for _ in 0..tries {
         let Some(record) = run_at_each_pace(link, &context, &job, watch) else {
@@ -220,9 +222,9 @@ fn is_disabled_after(graph: &Graph, record: &Record, action: &AnyAction) -> bool
 }
 
 impl Link {
-    /// Returns the pins that can be read, each with the explanation of its failure.
-    pub fn pin_explanations(&self) -> impl Iterator<Item = (&Path, String)> {
-        self.options.pins.iter().filter_map(|file| Some((file.as_path(), read_pin(file).ok()?.explanation?)))
+    /// Returns the pins that can be read, each with its content.
+    pub fn pins(&self) -> impl Iterator<Item = (&Path, Saved)> {
+        self.options.pins.iter().filter_map(|file| Some((file.as_path(), read_pin(file).ok()?)))
     }
 }
 

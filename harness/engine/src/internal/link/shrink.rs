@@ -3,7 +3,7 @@
 use super::conditions::SHORT_WAIT;
 use super::context::Context;
 use super::divergence::Divergence;
-use super::generator::{self, Shrinking};
+use super::generator::{self, Origin, Shrinking};
 use super::graph::StateId;
 use super::job::{Job, Mode};
 use super::plan::{Plan, is_same};
@@ -265,7 +265,7 @@ impl Shrinker<'_> {
             return None;
         }
 
-        let mut shrinking = Shrinking::resume(generator, &state, &origin.start())?;
+        let mut shrinking = Shrinking::resume(generator, &state, &Origin::of_seed(origin.seed))?;
         let length = self.len();
         let mut fails = true;
         while self.len() == length && !self.is_exhausted() && shrinking.advance(fails) {
