@@ -1,4 +1,4 @@
-//! The pin of crash points in `tests/data`, with a queue that replaces its file at each flush.
+//! The pins of crash points in `tests/data`, with a queue that replaces its file at each flush.
 
 #[path = "../stored/queue.rs"]
 mod queue;
@@ -11,7 +11,10 @@ use queue::{Action, Queue};
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 
-const PIN: &str = "../../tests/data/crash-point-pins/d6af6282/unsynced-rename.json";
+const PINS: [&str; 2] = [
+    "../../tests/data/crash-point-pins/d6af6282/unsynced-rename.json",
+    "../../tests/data/crash-point-pins/4ea0f633/unsynced-rename.json",
+];
 
 #[test]
 fn a_stored_pin_catches_its_bug() {
@@ -20,9 +23,10 @@ fn a_stored_pin_catches_its_bug() {
 
     let rule = "Queue diverges: after a crash, `items` disagrees with the model once `reopen` has returned";
     let steps = "`create`\n  Flush\n  Flush\n  Flush\n  Push(1)\n  Flush\n";
-    fails(test(3).pin_file(PIN), &[rule, "code:  []", "model: [1]", steps]);
-
-    test(usize::MAX).pin_file(PIN).assert_ok();
+    for pin in PINS {
+        fails(test(3).pin_file(pin), &[rule, "code:  []", "model: [1]", steps]);
+        test(usize::MAX).pin_file(pin).assert_ok();
+    }
 }
 
 /// Returns the test of a queue that syncs its directory only in this many flushes after it was opened.

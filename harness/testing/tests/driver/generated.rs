@@ -145,6 +145,10 @@ fn a_pin_keeps_values_that_no_search_would_find() {
     let pinned = fails_with(driver().seed(1).pin_file(file_in(&found)), "Machine diverges");
     assert!(pinned.contains("pinned in"), "{pinned}");
     assert_eq!(steps(&pinned), steps(&found));
+
+    let stored = "../../tests/data/driver-pins/4ea0f633/scrambled-item.json";
+    let message = fails_with(driver().seed(1).pin_file(stored), "Machine diverges");
+    assert!(message.contains("pinned in"), "{message}");
 }
 
 #[test]

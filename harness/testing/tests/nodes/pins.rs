@@ -17,6 +17,7 @@ fn a_pin_fails_until_the_code_is_mended() {
 #[test]
 fn a_stored_pin_still_catches_its_bug() {
     catches(broken(), Path::new(STORED));
+    catches(broken(), Path::new("../../tests/data/node-pins/4ea0f633/older-log.json"));
 }
 
 #[test]

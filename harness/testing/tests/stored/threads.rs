@@ -19,6 +19,14 @@ fn a_pin_catches_the_duplicate_ticket() {
 }
 
 #[test]
+fn a_file_of_schema_2_catches_the_duplicate_ticket() {
+    let file = data("thread-pins/4ea0f633/duplicate-ticket.json");
+    let report = failure(|| counter("take", add_in_two_steps).pin_file(&file).assert_ok());
+    assert!(report.contains("is not linearizable") && report.contains("pinned in: "), "{report}");
+    assert_eq!(counter("take", add_atomically).pin_file(&file).assert_ok().scenarios, 1);
+}
+
+#[test]
 fn a_pin_catches_the_stale_waker() {
     let pin = fs::read_to_string(data("thread-pins/d6af6282/stale-waker.txt")).unwrap();
     let report = failure(|| channel(true).pin(&pin).assert_ok());
