@@ -4,6 +4,7 @@
 //!
 //! | Job | Modules |
 //! | --- | --- |
+//! | use the machine | [`limits`], [`parallel`] |
 //! | judge a test | [`gaps`], [`monitors`], [`linearizability`] |
 //! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`] |
 //! | catch the panics of users' code | [`panic_hook`], [`panics`], [`panic_text`] |
@@ -16,12 +17,14 @@
 #![forbid(unsafe_code)]
 
 pub mod gaps;
+pub mod limits;
 pub mod linearizability;
 pub mod monitors;
 pub mod output;
 pub mod panic_hook;
 pub mod panic_text;
 pub mod panics;
+pub mod parallel;
 pub mod process;
 pub mod progress;
 mod reminder;

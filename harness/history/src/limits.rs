@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use proofmark_base::limits::processors;
 use std::cell::Cell;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -59,7 +60,7 @@ impl Limits {
 
     /// Returns the largest number of threads.
     pub fn threads(&self) -> usize {
-        self.threads.or_else(|| std::thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get)
+        self.threads.map_or_else(processors, NonZeroUsize::get)
     }
 
     /// Ends the check as undecided. `reason` is a sentence; the first one counts.

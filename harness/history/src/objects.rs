@@ -28,8 +28,8 @@ use crate::{Anomaly, CheckResult, Gap, HistoryError, Limits, Operation, Outcome,
 use decide::Key;
 use hints::Hints;
 use prefix::{Effort, Prefix, first_violation};
+use proofmark_base::parallel;
 use spec::{Action, Rules, Spec};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use unique::Finding;
 
 /// The sequential specification of each key.
@@ -233,24 +233,15 @@ fn check_each_key(
     check_key: &(dyn Fn(&[usize]) -> Verdict + Sync),
 ) -> CheckResult {
     let keys = history.by_key();
-    let next = AtomicUsize::new(0);
-    let work = || {
-        let mut results = Vec::new();
-        while let Some((_, indices)) = keys.get(next.fetch_add(1, Ordering::Relaxed)) {
-            results.push((indices[0], limits.advance(indices.len() as u64).and_then(|()| check_key(indices))));
-        }
-        results
-    };
+    let check =
+        |indices: &[usize]| (indices[0], limits.advance(indices.len() as u64).and_then(|()| check_key(indices)));
     let threads =
         if keys.len() > 1 && history.operations().len() >= PARALLEL { limits.threads().min(keys.len()) } else { 1 };
-    let results = std::thread::scope(|scope| {
-        let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
-        let mut results = work();
-        for other in others {
-            results.extend(other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
-        }
-        results
-    });
+    let results = if threads == 1 {
+        keys.iter().map(|(_, indices)| check(indices)).collect()
+    } else {
+        parallel::filter_map(threads, keys.len() as u64, |key, _| Some(check(&keys[key as usize].1)))
+    };
     combine_verdicts(history, results)
 }
 

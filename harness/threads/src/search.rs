@@ -10,8 +10,8 @@ use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, launch, lock, self_test};
 use proofmark_base::gaps::{Gap, Refusal, Verdict};
-use proofmark_base::output;
 use proofmark_base::progress::{self, Pace};
+use proofmark_base::{output, parallel};
 use proofmark_check::text::plural;
 use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::page::with_pin_advice;
@@ -20,7 +20,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::Location;
 use std::path::Path;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -359,41 +358,28 @@ impl Search<'_> {
     fn run_in_parallel(&self, job: &Job, scenarios: &[Scenario]) -> Vec<Report> {
         let batch_size = (scenarios.len() / BATCHES).clamp(MIN_BATCH, MAX_BATCH);
         let batches: Vec<_> = scenarios.chunks(batch_size).collect();
-        let next = AtomicUsize::new(0);
-        let last_needed = AtomicUsize::new(usize::MAX);
-        let results = Mutex::new(BTreeMap::new());
         let ends_search =
             |report: &Report| report.failure.as_ref().is_some_and(|it| !(job.continues && it.kind.is_bug()));
-        let work = || loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            let is_needless = || index > last_needed.load(Ordering::Relaxed);
-            if index >= batches.len() || is_needless() {
-                break;
-            }
-            self.note_progress(index * batch_size, scenarios.len());
+        let reports = parallel::filter_map(self.test.options.processes, batches.len() as u64, |index, cutoff| {
+            let batch = batches[index as usize];
+            self.note_progress(index as usize * batch_size, scenarios.len());
 
             let mut reports = Vec::new();
-            while reports.len() < batches[index].len() && !reports.iter().any(ends_search) {
-                let scenarios = batches[index][reports.len()..].to_vec();
-                reports.extend(self.run_job(&Job { scenarios, ..job.clone() }, &is_needless));
+            while reports.len() < batch.len() && !reports.iter().any(ends_search) {
+                let scenarios = batch[reports.len()..].to_vec();
+                reports.extend(self.run_job(&Job { scenarios, ..job.clone() }, &|| cutoff.excludes(index)));
             }
             if reports.iter().any(ends_search) {
-                last_needed.fetch_min(index, Ordering::Relaxed);
+                cutoff.end_after(index);
             }
             // A later scenario can hardly show anything worse, so the user need not wait for all.
             if reports.iter().filter_map(|report| report.failure.as_ref()).any(|failure| failure.kind.is_severe()) {
-                last_needed.fetch_min(2 * index + 1, Ordering::Relaxed);
+                cutoff.end_after(2 * index + 1);
             }
-            self.note_bug(batches[index], &reports);
-            lock(&results).insert(index, reports);
-        };
-        thread::scope(|scope| {
-            for _ in 0..self.test.options.processes.min(batches.len()) {
-                scope.spawn(work);
-            }
+            self.note_bug(batch, &reports);
+            Some(reports)
         });
-        let results = std::mem::take(&mut *lock(&results));
-        results.into_values().take(last_needed.into_inner().saturating_add(1)).flatten().collect()
+        reports.into_iter().flatten().collect()
     }
 
     /// Shrinks a failure, and returns it with its smallest scenario.

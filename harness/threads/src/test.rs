@@ -4,6 +4,7 @@ use crate::explorer::{Capabilities, Explorer, Probe, Strategy};
 use crate::pin::Pin;
 use crate::{Call, Sequential};
 use proofmark_base::gaps::Accepted;
+use proofmark_base::limits::processors;
 use std::any::Any;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -88,7 +89,7 @@ impl Options {
     /// Returns the defaults for an explorer.
     pub(crate) fn new(capabilities: &Capabilities) -> Self {
         let is_exhaustive = capabilities.strategy == Strategy::Exhaustive;
-        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let processors = processors();
         Self {
             max_calls: 4,
             max_threads: 3,

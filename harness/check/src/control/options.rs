@@ -1,5 +1,6 @@
 //! Options and limits of a search.
 
+use proofmark_base::limits::processors;
 use std::time::Duration;
 
 /// Options of a search. Complete a value with `..Options::default()`, which sets no limit.
@@ -84,7 +85,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             engine: Engine::Native,
-            threads: std::thread::available_parallelism().map_or(1, usize::from),
+            threads: processors(),
             symmetry: false,
             fingerprint: Fingerprint::Bits64,
             memory: None,

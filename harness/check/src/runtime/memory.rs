@@ -2,6 +2,7 @@
 
 mod share;
 
+use proofmark_base::limits::safe_share_of;
 pub(crate) use share::Share;
 use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System};
 
@@ -91,10 +92,6 @@ pub fn safe_share() -> Option<u64> {
     attainable().map(safe_share_of)
 }
 
-fn safe_share_of(attainable: u64) -> u64 {
-    attainable / 100 * SAFE_PERCENT
-}
-
 fn resident_by_sysinfo() -> u64 {
     let me = Pid::from_u32(std::process::id());
     let Ok(mut system) = System::new() else { return 0 };
@@ -102,8 +99,6 @@ fn resident_by_sysinfo() -> u64 {
     system.refresh_processes_specifics(ProcessesToUpdate::Some(&[me]), false, what);
     system.process(me).map_or(0, sysinfo::Process::memory)
 }
-
-const SAFE_PERCENT: u64 = 80;
 
 /// A growing vector maps twice what it holds, and each thread maps a stack and a heap. The present size of the mappings
 /// is no better guide, since an allocator may map a gigabyte in advance.

@@ -1,4 +1,4 @@
-use super::{Corpus, Distinct, Handover, Observation, Signature, Window, find_first};
+use super::{Corpus, Distinct, Handover, Observation, Signature, Window};
 use crate::run::Rule;
 use crate::{Fault, FaultKind, Nemesis, Plan};
 
@@ -15,14 +15,6 @@ fn observation(nemesis: &Nemesis, plan: Plan, time_ms: u64) -> Observation {
         timer_ms: Some(3),
     };
     Observation { nemesis: nemesis.clone(), plan, windows: [(time_ms, window)].into(), handover: None }
-}
-
-#[test]
-fn the_lowest_result_is_found_with_any_number_of_threads() {
-    for threads in [1, 2, 7] {
-        assert_eq!(find_first(threads, 100, |index| index.checked_sub(41)), Some(0));
-        assert_eq!(find_first(threads, 41, |index| index.checked_sub(41)), None);
-    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //!
 //! All runs and tests share the program's memory. So the limit is that of the whole program, as in the checker.
 
+use proofmark_base::limits::safe_share_of;
 use proofmark_hooks::outside;
 use std::fs::File;
 use std::io::Read;
@@ -39,7 +40,7 @@ impl Limits {
     /// Returns the limits as of the first call. The caller must not belong to a run.
     pub(crate) fn get() -> Self {
         static LIMITS: LazyLock<Limits> = LazyLock::new(|| {
-            let share = |bytes: Option<u64>| bytes.map_or(u64::MAX, |bytes| bytes / 100 * SAFE_PERCENT);
+            let share = |bytes: Option<u64>| bytes.map_or(u64::MAX, safe_share_of);
             let (available, address_space) = read_limits();
             let attainable = available.zip(Usage::read()).map(|(available, usage)| available + usage.resident);
             Limits { resident: share(attainable), mapped: share(address_space) }
@@ -121,7 +122,6 @@ fn read_limits() -> (Option<u64>, Option<u64>) {
 pub(super) const EXHAUSTED: &str = "The test program has used 80 % of the memory that the machine, its control group \
     or `ulimit -v` allows.\nA run keeps all its messages and files. Shorten the `duration`, use less data, or run \
     fewer tests at once.";
-const SAFE_PERCENT: u64 = 80;
 const INTERVAL_MICROS: u64 = 2_000;
 /// The address space counts as used up only if one part in so many of it is resident.
 const MIN_TOUCHED_SHARE: u64 = 8;

@@ -9,12 +9,12 @@ use crate::nodes::links::MAX_NODES;
 use crate::nodes::test::{Code, Test};
 use crate::nodes::{Coverage, Fault, Network, Start, search};
 use proofmark_base::gaps::Accepted;
+use proofmark_base::limits::processors;
 use proofmark_base::repeat::test_name;
 use proofmark_base::set_once;
 use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;
-use std::num::NonZero;
 use std::path::Path;
 use std::time::Duration;
 
@@ -85,7 +85,7 @@ impl<N: 'static, S: Default + 'static> Nodes<N, S> {
             tolerated_failures: None,
             seed: 0,
             steps: 2_000_000,
-            threads: std::thread::available_parallelism().map_or(1, NonZero::get),
+            threads: processors(),
             time_limit: None,
             step_timeout: Duration::from_secs(20),
             max_memory: None,

@@ -5,10 +5,11 @@ use super::plans::{CRASH_IN_CALL, LEADER_REMOVAL, Timing, command, drawn_names, 
 use crate::Finding;
 use crate::report::report;
 use proofmark_base::gaps::{Accepted, Gap};
+use proofmark_base::limits::processors;
+use proofmark_base::parallel::find_first;
 use proofmark_base::variables;
 use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
-use proofmark_scenario::search::{find_first, processors};
 use proofmark_scenario::{Plan, Rng};
 use std::fs;
 use std::path::Path;

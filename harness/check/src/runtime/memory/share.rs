@@ -4,7 +4,8 @@
 //! but each sees how much the others have taken since. It assumes that they go on to grow as fast as it does, so it
 //! claims the same fraction of its limit that it has of the memory in use. These claims add up to one limit.
 
-use super::{SAFE_PERCENT, attainable, safe_share_of};
+use super::attainable;
+use proofmark_base::limits::{SAFE_PERCENT, safe_share_of};
 use proofmark_base::lock;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
