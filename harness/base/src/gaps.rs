@@ -4,7 +4,8 @@
 //! A tool reports the gaps of a search that has found no violation, and [`Accepted::check`] turns them into its
 //! verdict. Each tool declares its kinds with `gap_kinds!`, and `docs/reference/verdicts.md` lists all of them.
 
-use super::repeat::quote;
+use crate::Verdict;
+use crate::repeat::quote;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -38,19 +39,10 @@ pub enum Spelling {
 /// The verdict of a test with gaps that it has not accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The verdict of the first gap.
+    /// The verdict of the first gap: *incomplete* or *vacuous*.
     pub verdict: Verdict,
     /// The reason for that verdict on the first line. Then come advice, the other gaps, and the call that accepts them.
     pub text: String,
-}
-
-/// The verdicts that a gap can cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// The test could not decide something.
-    Incomplete,
-    /// The test has left something out.
-    Vacuous,
 }
 
 /// A kind of gap.
@@ -76,7 +68,11 @@ impl Kind {
     }
 
     /// Declares a kind. Use `gap_kinds!`, which also lists it.
+    ///
+    /// # Panics
+    /// Unless the verdict is *incomplete* or *vacuous*.
     pub const fn new(name: &'static str, verdict: Verdict, advice: &'static str) -> Self {
+        assert!(matches!(verdict, Verdict::Incomplete | Verdict::Vacuous), "a gap is incomplete or vacuous");
         Self { name, verdict, advice }
     }
 }
@@ -121,8 +117,8 @@ impl Accepted {
         if open.is_empty() {
             return Ok(gaps.iter().map(|gap| format!("accepted: {}", gap.reason)).collect());
         }
-        // The verdict *incomplete* comes first, as among the exit codes. Gaps of one kind share their advice.
-        open.sort_by_key(|gap| (gap.kind.verdict != Verdict::Incomplete, gap.kind.name));
+        // The worse verdict comes first. Gaps of one kind share their advice.
+        open.sort_by_key(|gap| (gap.kind.verdict, gap.kind.name));
 
         let mut text = String::new();
         for of_kind in open.chunk_by(|one, other| one.kind == other.kind) {
@@ -150,16 +146,6 @@ impl Spelling {
     }
 }
 
-impl Verdict {
-    /// Returns its word in reports.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Incomplete => "incomplete",
-            Self::Vacuous => "vacuous",
-        }
-    }
-}
-
 /// Declares the kinds of one tool, each with its name, verdict and advice, and their list `KINDS`.
 #[doc(hidden)]
 #[macro_export]
@@ -168,7 +154,7 @@ macro_rules! gap_kinds {
         $(
             #[doc = concat!("The gap `", $name, "`.")]
             pub const $constant: $crate::gaps::Kind =
-                $crate::gaps::Kind::new($name, $crate::gaps::Verdict::$verdict, $advice);
+                $crate::gaps::Kind::new($name, $crate::Verdict::$verdict, $advice);
         )*
 
         /// All kinds of this tool.

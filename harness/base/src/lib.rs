@@ -5,7 +5,7 @@
 //! | Job | Modules |
 //! | --- | --- |
 //! | use the machine | [`limits`], [`parallel`] |
-//! | judge a test | [`gaps`], [`monitors`], [`linearizability`] |
+//! | judge a test | [`Verdict`], [`exit`], [`gaps`], [`monitors`], [`linearizability`] |
 //! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`] |
 //! | catch the panics of users' code | [`panic_hook`], [`panics`], [`panic_text`] |
 //! | talk to the user during a run | [`progress`], [`terminal`], [`variables`] |
@@ -16,6 +16,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod exit;
 pub mod gaps;
 pub mod limits;
 pub mod linearizability;
@@ -33,8 +34,10 @@ pub mod shrink;
 pub mod symbols;
 pub mod terminal;
 pub mod variables;
+mod verdict;
 
 pub use reminder::Reminder;
+pub use verdict::Verdict;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -45,9 +45,9 @@ mod verdict;
 #[cfg(unix)]
 pub use cluster::{ActiveFault, Cluster, Impact, Schedule, Step};
 pub use helper::run_if_helper;
+pub use proofmark_base::Verdict;
 pub use proofmark_scenario::Plan;
 pub use report::Report;
-pub use verdict::Verdict;
 #[cfg(unix)]
 pub use {campaign::Run, campaign::SecondChance, campaign::Watch, config::Test, error::Error};
 

@@ -7,7 +7,8 @@ use crate::gaps::MISSING_FAULT;
 use crate::page;
 use crate::progress::Progress;
 use crate::record::{InjectedFault, Record, StepCounts};
-use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, Verdict, seconds, span};
+use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, seconds, span};
+use proofmark_base::Verdict;
 use proofmark_history::timeline::shortened;
 use proofmark_history::{RecordedHistory, Validity};
 use proofmark_scenario::FaultKind;
@@ -265,7 +266,7 @@ impl fmt::Display for Report {
         let without =
             if left_out.is_empty() { String::new() } else { format!(", but without {}", left_out.join(", ")) };
         let subject = format!("{} with the workload {workload} and the seed {seed}{without}", printable(name));
-        let mut text = ReportText::new(self.verdict().name(), self.rule(), &subject);
+        let mut text = ReportText::new(self.verdict(), self.rule(), &subject);
         let Some((worst, further)) = self.findings.split_first() else {
             text.add_lines(printable_lines(&self.summary()));
             return text.fmt(f);

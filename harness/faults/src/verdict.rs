@@ -11,66 +11,13 @@ pub(crate) use prefix::allow_prefix;
 use crate::gaps::{MISSING_FAULT, UNUSED_DIRECTORY};
 use crate::progress::Progress;
 use crate::record::{Death, InjectedFault, Record};
-use proofmark_base::gaps::{self, Gap, Refusal};
+use proofmark_base::Verdict;
+use proofmark_base::gaps::{Gap, Refusal};
 use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
 use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
 use std::ops::Range;
 use std::time::Duration;
-
-/// The verdict on a run. Of several, the first in this order counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Verdict {
-    /// The history has an anomaly, or a node ended by itself.
-    Violated,
-    /// The system worked at some time, but not after the last fault, or a majority of its nodes made no progress.
-    NotRecovered,
-    /// The nodes' trace is no behaviour of its model.
-    Diverged,
-    /// The run was interrupted, and had broken no rule until then.
-    Interrupted,
-    /// The run ended early or left out a kind of fault, or a check is undecided.
-    Incomplete,
-    /// The faults had no effect, or the history could not have shown a violation.
-    Vacuous,
-    /// The run broke no rule.
-    Ok,
-}
-
-impl Verdict {
-    /// Returns the name in reports, such as `violated`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Violated | Self::NotRecovered => "violated",
-            Self::Diverged => "diverged",
-            Self::Interrupted => "interrupted",
-            Self::Incomplete => "incomplete",
-            Self::Vacuous => "vacuous",
-            Self::Ok => "ok",
-        }
-    }
-
-    /// Returns the exit code of `proofmark faults`.
-    pub fn exit_code(self) -> u8 {
-        match self {
-            Self::Violated => 12,
-            Self::NotRecovered => 13,
-            Self::Diverged => 30,
-            Self::Interrupted => 130,
-            Self::Incomplete => 20,
-            Self::Vacuous => 21,
-            Self::Ok => 0,
-        }
-    }
-
-    pub(crate) fn of_refusal(refusal: &Refusal) -> Self {
-        match refusal.verdict {
-            gaps::Verdict::Incomplete => Self::Incomplete,
-            gaps::Verdict::Vacuous => Self::Vacuous,
-        }
-    }
-}
 
 /// A reason why a run is not ok, with its verdict and its time.
 pub(crate) struct Finding {
@@ -147,7 +94,7 @@ impl Finding {
         let acceptance = sentences.pop();
         sentences.extend(record.left_out.iter().map(|group| group.remedy.to_owned()));
         sentences.extend(acceptance);
-        Self { sentences, ..Self::new(Verdict::of_refusal(refusal), "") }
+        Self { sentences, ..Self::new(refusal.verdict, "") }
     }
 
     pub(crate) fn of_trace(record: &Record, validity: Validity, explanation: &str) -> Option<Self> {

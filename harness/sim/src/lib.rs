@@ -65,8 +65,9 @@ mod util;
 pub use api::context::{disk_fault, note, now, plan, random, reached, system_time, violation};
 pub use api::{fs, net, signal};
 pub use campaign::cluster::{Cluster, Error, Reply};
-pub use campaign::report::{Report, Verdict};
+pub use campaign::report::Report;
 pub use campaign::simulation::Simulation;
+pub use proofmark_base::Verdict;
 pub use proofmark_base::monitors;
 pub use proofmark_history::{self as history, Value};
 #[doc(inline)]

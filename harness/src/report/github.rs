@@ -7,6 +7,7 @@ pub(crate) mod text;
 
 use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
 use super::{Report, Run, WriteError, format};
+use proofmark_base::exit;
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
@@ -77,9 +78,9 @@ pub(crate) enum Severity {
 impl Severity {
     fn of_property(property: &JudgedProperty) -> Self {
         match (property.verdict, violation_code(property.kind)) {
-            (PropertyVerdict::Violated, 11) => Self::Deadlock,
-            (PropertyVerdict::Violated, 12) => Self::Safety,
-            (PropertyVerdict::Violated, 30) => Self::Divergence,
+            (PropertyVerdict::Violated, exit::DEADLOCK) => Self::Deadlock,
+            (PropertyVerdict::Violated, exit::SAFETY) => Self::Safety,
+            (PropertyVerdict::Violated, exit::DIVERGED) => Self::Divergence,
             (PropertyVerdict::Violated, _) => Self::Liveness,
             _ => Self::Expected,
         }

@@ -9,9 +9,9 @@ use crate::scenario::{PinError, Scenario};
 use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
 use crate::{Coverage, child, generate, launch, lock, self_test};
-use proofmark_base::gaps::{Gap, Refusal, Verdict};
+use proofmark_base::gaps::{Gap, Refusal};
 use proofmark_base::progress::{self, Pace};
-use proofmark_base::{output, parallel};
+use proofmark_base::{Verdict, output, parallel};
 use proofmark_check::text::plural;
 use proofmark_engine::internal::environment::Environment;
 use proofmark_engine::internal::page::with_pin_advice;
@@ -243,10 +243,7 @@ impl Search<'_> {
     /// Fails unless the test accepts all these gaps, and adds them to the summary.
     fn require_acceptance(&self, gaps: &[Gap], mut summary: Summary) -> Result<Summary, Failure> {
         summary.reservations = self.test.accepted.check(gaps).map_err(|Refusal { verdict, text }| {
-            let kind = match verdict {
-                Verdict::Incomplete => Kind::Incomplete,
-                Verdict::Vacuous => Kind::Vacuous,
-            };
+            let kind = if verdict == Verdict::Vacuous { Kind::Vacuous } else { Kind::Incomplete };
             Failure::new(kind, format!("{text}\nIt had {}", summary.text))
         })?;
         summary.text.extend(summary.reservations.iter().flat_map(|line| ["\n  ", line]));

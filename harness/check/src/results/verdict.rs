@@ -6,6 +6,7 @@ use super::{Comparison, Traversal, Undecided, counterexample_file};
 use crate::collections::compact;
 use crate::control::Engine;
 use crate::runtime::memory;
+use proofmark_base::exit;
 use proofmark_vocabulary::{Constants, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -285,16 +286,15 @@ impl Judgement {
     /// vacuous; else 0.
     pub fn exit_code(&self) -> u8 {
         match self.verdict {
-            Verdict::Ok => 0,
-            Verdict::Vacuous => 21,
-            Verdict::Incomplete if self.interrupted => 130,
-            Verdict::Incomplete => 20,
+            Verdict::Ok => exit::OK,
+            Verdict::Vacuous => exit::VACUOUS,
+            Verdict::Incomplete if self.interrupted => exit::INTERRUPTED,
+            Verdict::Incomplete => exit::INCOMPLETE,
             Verdict::Violated => {
                 let violated = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Violated);
-                violated
-                    .map(|p| violation_code(p.kind))
-                    .min_by_key(|&code| [12, 11, 13].iter().position(|&c| c == code))
-                    .unwrap_or(12)
+                let order = [exit::DIVERGED, exit::SAFETY, exit::DEADLOCK, exit::LIVENESS];
+                let codes: Vec<_> = violated.map(|p| violation_code(p.kind)).collect();
+                order.into_iter().find(|code| codes.contains(code)).unwrap_or(exit::SAFETY)
             }
         }
     }
@@ -316,9 +316,9 @@ fn untested(name: &str, kind: &str, witnessed: &[(&'static str, u64)]) -> String
 /// Returns the exit code for a violated property of this kind.
 pub fn violation_code(kind: &str) -> u8 {
     match kind {
-        "deadlock" => 11,
-        "always" | "step" | "refinement" | "history" => 12,
-        "trace" => 30,
-        _ => 13,
+        "deadlock" => exit::DEADLOCK,
+        "always" | "step" | "refinement" | "history" => exit::SAFETY,
+        "trace" => exit::DIVERGED,
+        _ => exit::LIVENESS,
     }
 }

@@ -1,6 +1,6 @@
 //! The kinds of gaps of models and drivers.
 
-pub use proofmark_base::gaps::{Accepted, Gap, Verdict};
+pub use proofmark_base::gaps::{Accepted, Gap};
 
 proofmark_base::gap_kinds! {
     PARTLY_TESTED = "partly-tested", Incomplete,

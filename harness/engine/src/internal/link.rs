@@ -198,12 +198,10 @@ impl Link {
         if matches!(outcome.verdict, Verdict::Conforms) {
             match self.config.accepted.check(&outcome.gaps) {
                 Ok(lines) => outcome.coverage.reservations.extend(lines),
-                Err(refusal) => {
-                    outcome.verdict = match refusal.verdict {
-                        gaps::Verdict::Incomplete => Verdict::Incomplete(refusal.text),
-                        gaps::Verdict::Vacuous => Verdict::Vacuous(refusal.text),
-                    };
+                Err(refusal) if refusal.verdict == proofmark_base::Verdict::Vacuous => {
+                    outcome.verdict = Verdict::Vacuous(refusal.text);
                 }
+                Err(refusal) => outcome.verdict = Verdict::Incomplete(refusal.text),
             }
         }
         Ok(outcome)

@@ -480,7 +480,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
         match self.campaign.test.accepted.check(&self.gaps()) {
             Ok(lines) => self.events.extend(lines.into_iter().map(Event::Note)),
             Err(refusal) => {
-                self.events.push(Event::Refused { verdict: Verdict::of_refusal(&refusal), text: refusal.text });
+                self.events.push(Event::Refused { verdict: refusal.verdict, text: refusal.text });
             }
         }
         self.summary.time = self.started.elapsed();

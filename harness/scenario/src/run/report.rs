@@ -1,6 +1,7 @@
 //! The layout of a report's text.
 
 use crate::Plan;
+use proofmark_base::Verdict;
 use std::fmt::{self, Display, Write};
 
 /// The text of a report: a headline with the verdict and the broken rule, and sections of indented lines.
@@ -11,7 +12,8 @@ pub struct ReportText(String);
 
 impl ReportText {
     /// Begins with a line such as `violated: G-single, in the run of seed 7`.
-    pub fn new(verdict: &str, rule: Option<&str>, subject: &str) -> Self {
+    pub fn new(verdict: Verdict, rule: Option<&str>, subject: &str) -> Self {
+        let verdict = verdict.name();
         Self(match rule {
             Some(rule) => format!("{verdict}: {rule}, in {subject}"),
             None => format!("{verdict}: {subject}"),

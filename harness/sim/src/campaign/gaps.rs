@@ -144,8 +144,8 @@ mod tests {
     use super::{GAP_OF_PLATFORM, Support, of_machine};
     use crate::api::net::{TcpListener, TcpStream};
     use crate::campaign::cluster::Reply;
-    use crate::campaign::report::Verdict;
     use crate::campaign::simulation::Simulation;
+    use proofmark_base::Verdict;
     use proofmark_scenario::{FaultKind, workload};
     use std::cell::Cell;
     use std::io;

@@ -5,7 +5,8 @@ use crate::campaign::statics::FirstRuns;
 use crate::campaign::{page, self_test};
 use crate::kernel::event::Event;
 use crate::kernel::failure::Failure;
-use proofmark_base::gaps::{self, Refusal};
+use proofmark_base::Verdict;
+use proofmark_base::gaps::Refusal;
 use proofmark_scenario::run::{Counts, Coverage, Finding, ReportText, Rule, history_lines};
 use proofmark_scenario::{FaultKind, Plan};
 use std::backtrace::BacktraceStatus;
@@ -23,24 +24,6 @@ pub struct Report {
     gaps: Result<Vec<String>, Refusal>,
     shown: Option<ShownRun>,
     others: Vec<Report>,
-}
-
-/// The verdict on a simulation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Verdict {
-    /// No run broke a rule, and the test [accepts](crate::Simulation::accept) each of its gaps.
-    Ok,
-    /// A run broke a rule.
-    Violated,
-    /// Two runs of one plan differed.
-    Nondeterministic,
-    /// A host did something that cannot be simulated, the checker could not decide a history or a trace, the
-    /// time limit has cut the search short, or a gap leaves the result in doubt.
-    Incomplete,
-    /// In each run, no fault changed anything, or the history could not have shown a violation. Or a gap shows that
-    /// the runs have left something out.
-    Vacuous,
 }
 
 /// The run that a report shows.
@@ -122,7 +105,7 @@ impl Report {
         &self.others
     }
 
-    /// Returns the verdict.
+    /// Returns the verdict: `Ok`, `Violated`, `Nondeterministic`, `Incomplete` or `Vacuous`.
     pub fn verdict(&self) -> Verdict {
         match &self.shown {
             Some(shown) if shown.run.escape.is_some() => Verdict::Incomplete,
@@ -131,11 +114,7 @@ impl Report {
             Some(shown) if shown.other.is_some() => Verdict::Nondeterministic,
             _ if self.tally.undecided.is_some() || self.tally.reached_limit.is_some() => Verdict::Incomplete,
             _ if self.tally.vacuous == self.tally.runs => Verdict::Vacuous,
-            _ => match self.gaps.as_ref().map_err(|refusal| refusal.verdict) {
-                Ok(_) => Verdict::Ok,
-                Err(gaps::Verdict::Incomplete) => Verdict::Incomplete,
-                Err(gaps::Verdict::Vacuous) => Verdict::Vacuous,
-            },
+            _ => self.gaps.as_ref().err().map_or(Verdict::Ok, |refusal| refusal.verdict),
         }
     }
 
@@ -243,18 +222,21 @@ impl ShownRun {
         if let Some(escape) = &run.escape {
             let problem = if run.is_out_of_memory() { "needs too much memory" } else { "leaves the simulation" };
             let subject = format!("the run of seed {} {problem}", run.plan.seed);
-            let mut text = ReportText::new("incomplete", None, &subject);
+            let mut text = ReportText::new(Verdict::Incomplete, None, &subject);
             text.add_lines(escape.text().lines());
             return text;
         }
         let mut text = match &run.failure {
             Some(failure) if self.never_works() => {
-                let mut text = ReportText::new("vacuous", None, "these operations never succeed, even without faults");
+                let mut text =
+                    ReportText::new(Verdict::Vacuous, None, "these operations never succeed, even without faults");
                 text.add_lines(&failure.explanation);
                 text
             }
             Some(failure) => self.text_of_failure(failure),
-            None => ReportText::new("nondeterministic", None, &format!("two runs of seed {} differ", run.plan.seed)),
+            None => {
+                ReportText::new(Verdict::Nondeterministic, None, &format!("two runs of seed {} differ", run.plan.seed))
+            }
         };
         if run.plan.socket_buffer.is_some() && self.shrunk_from.is_some() {
             text.add_heading(FULL_BUFFER);
@@ -268,7 +250,7 @@ impl ShownRun {
     fn text_of_failure(&self, failure: &Failure) -> ReportText {
         let run = &self.run;
         let subject = format!("the run of seed {}", run.plan.seed);
-        let mut text = ReportText::new("violated", Some(failure.rule.name()), &subject);
+        let mut text = ReportText::new(Verdict::Violated, Some(failure.rule.name()), &subject);
         text.add_lines(&failure.explanation);
         let mut plan = run.plan.clone();
         plan.faults = (0..plan.faults.len()).map(|index| run.actual_fault(index)).collect();
@@ -365,15 +347,15 @@ impl Tally {
         let mut text = match (&self.undecided, self.reached_limit, gaps) {
             (Some(Reservation { seed, reason }), ..) => {
                 lines.push(reason.clone());
-                ReportText::new("incomplete", None, &format!("the run of seed {seed}"))
+                ReportText::new(Verdict::Incomplete, None, &format!("the run of seed {seed}"))
             }
             (None, Some(limit), _) => {
                 lines.push("No run so far broke a rule. Raise the limit, or ask for fewer `seeds`.".to_owned());
-                ReportText::new("incomplete", None, &format!("the search reached its `time_limit` of {limit:?}"))
+                ReportText::new(Verdict::Incomplete, None, &format!("the search reached its `time_limit` of {limit:?}"))
             }
-            _ if self.vacuous == self.runs => ReportText::new("vacuous", None, NOTHING_TESTED),
-            (.., Err(refusal)) => ReportText::new(refusal.verdict.name(), None, &refusal.text),
-            (.., Ok(_)) => ReportText::new("ok", None, "no run broke a rule"),
+            _ if self.vacuous == self.runs => ReportText::new(Verdict::Vacuous, None, NOTHING_TESTED),
+            (.., Err(refusal)) => ReportText::new(refusal.verdict, None, &refusal.text),
+            (.., Ok(_)) => ReportText::new(Verdict::Ok, None, "no run broke a rule"),
         };
         lines.push(format!("runs: {}, of which {} vacuous", self.runs, self.vacuous));
         if self.added > 0 {

@@ -1,8 +1,9 @@
 //! Runs a simulation in a `#[test]` function: reads the environment, saves a failure, and turns it into a panic.
 
 use crate::campaign::cluster::Error;
-use crate::campaign::report::{Report, Verdict};
+use crate::campaign::report::Report;
 use crate::campaign::simulation::{DEFAULT_RUNS, Simulation};
+use proofmark_base::Verdict;
 use proofmark_base::output;
 use proofmark_base::repeat::Repeat;
 use proofmark_base::terminal::plain;
