@@ -6,7 +6,7 @@
 //! | --- | --- |
 //! | use the machine | [`limits`], [`parallel`] |
 //! | judge a test | [`Verdict`], [`exit`], [`gaps`], [`monitors`], [`linearizability`] |
-//! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`] |
+//! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`], [`text`] |
 //! | catch the panics of users' code | [`panic_hook`], [`panics`], [`panic_text`] |
 //! | talk to the user during a run | [`progress`], [`terminal`], [`variables`] |
 //! | run a test in a child process | [`process`] |
@@ -33,6 +33,7 @@ pub mod repeat;
 pub mod shrink;
 pub mod symbols;
 pub mod terminal;
+pub mod text;
 pub mod variables;
 mod verdict;
 

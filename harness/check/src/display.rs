@@ -2,4 +2,5 @@
 
 pub mod debug_tokens;
 pub mod state_text;
-pub mod text;
+
+pub use proofmark_base::text;

@@ -3,6 +3,7 @@
 use crate::RecordedHistory;
 use crate::limits::LimitReached;
 use crate::transactions::{Consistency, Numbering};
+use proofmark_base::text::all_of;
 use std::fmt;
 
 /// The result of checking a history. The terminal, JSON and the page all show this.
@@ -186,10 +187,7 @@ impl CheckResult {
         let clauses = [("satisfies", self.satisfied_levels()), ("violates", self.violated_levels())].into_iter();
         let clauses = clauses.filter(|(_, levels)| !levels.is_empty()).map(|(verb, levels)| {
             let names: Vec<_> = levels.iter().map(|level| level.name()).collect();
-            match names.split_last() {
-                Some((last, others @ [_, ..])) => format!("{verb} {} and {last}", others.join(", ")),
-                _ => format!("{verb} {}", names.concat()),
-            }
+            format!("{verb} {}", all_of(&names))
         });
         let subject = if self.has_linearizable_keys { "With linearizable keys required, the" } else { "The" };
         let skipped = if self.has_skipped_levels { " To try the other levels too, add `--all-levels`." } else { "" };

@@ -4,6 +4,7 @@ use super::output::{FAINT, Output, STRONG};
 use super::session::Session;
 use super::{CommandResult, Failure, conform, exit, panics, services};
 use crate::report::format::{count, plural};
+use proofmark_base::text::abridge;
 use proofmark_conform::external_trace::value;
 use proofmark_conform::interleave::{Case, Explorer};
 use proofmark_conform::links::Link;
@@ -158,7 +159,7 @@ fn details_of(session: &mut Session<'_>, row: &ModelEntry) {
         out.line("  variables, with their initial values");
         let width = variables.keys().map(String::len).max().unwrap_or(0);
         for (name, value) in &variables {
-            out.line(format_args!("    {name:width$}  {}", shortened(&value.to_string())));
+            out.line(format_args!("    {name:width$}  {}", abridge(&value.to_string(), MAX_VALUE_CHARACTERS)));
         }
     }
     out.line("  bounds");
@@ -207,11 +208,6 @@ fn names_of(row: &ModelEntry) -> Names {
         Some(Names { actions: model.action_kinds(), variables })
     });
     names.ok().flatten().unwrap_or_default()
-}
-
-fn shortened(text: &str) -> String {
-    const MOST: usize = 80;
-    if text.chars().count() <= MOST { text.to_owned() } else { text.chars().take(MOST).chain(['…']).collect() }
 }
 
 /// The cases of concurrent code.
@@ -320,3 +316,5 @@ pub(super) fn mutant_object(mutant: &MutantEntry, link: Link) -> Json {
         "lesson": mutant.lesson,
     })
 }
+
+const MAX_VALUE_CHARACTERS: usize = 80;

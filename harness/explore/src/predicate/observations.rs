@@ -6,6 +6,7 @@ use super::comparisons::{Comparison, Selector, comparisons};
 use super::{Predicate, Variables};
 use cel::objects::{Key, Map};
 use cel::{Context, Value};
+use proofmark_base::text::abridge;
 use proofmark_input::names::is_misspelling;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -147,7 +148,7 @@ impl Observation {
             return Some(missing + &advice(nearest, "fields", others.iter().map(String::as_str).collect()));
         }
 
-        let constant_text = shortened(&source(constant));
+        let constant_text = abridge(&source(constant), MAX_CHARACTERS);
         let problem = if self.has_right_type() {
             let verb = if *is_membership { "never contains" } else { "is never" };
             format!("In the searched states, `{subject}` {verb} `{constant_text}`.")
@@ -184,14 +185,15 @@ fn is_probably_meant(written: &str, spelling: &str) -> bool {
 
 /// Returns the sentences that suggest the nearest value or field, and list those that occur.
 fn advice(nearest: Option<&str>, plural: &str, mut all: Vec<&str>) -> String {
-    let question = nearest.map_or_else(String::new, |text| format!(" Did you mean `{}`?", shortened(text)));
+    let question =
+        nearest.map_or_else(String::new, |text| format!(" Did you mean `{}`?", abridge(text, MAX_CHARACTERS)));
     if all.is_empty() {
         return question;
     }
 
     let verb = if all.len() > LISTED { "include" } else { "are" };
     all.truncate(LISTED);
-    let quoted: Vec<_> = all.into_iter().map(|text| format!("`{}`", shortened(text))).collect();
+    let quoted: Vec<_> = all.into_iter().map(|text| format!("`{}`", abridge(text, MAX_CHARACTERS))).collect();
     format!("{question} The {plural} that occur {verb} {}.", quoted.join(", "))
 }
 
@@ -232,13 +234,6 @@ fn source(value: &Value) -> String {
             format!("{{{}}}", entries.join(", "))
         }
         scalar => super::shown(scalar),
-    }
-}
-
-fn shortened(text: &str) -> String {
-    match text.char_indices().nth(MAX_CHARACTERS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
     }
 }
 
