@@ -4,8 +4,9 @@
 //!
 //! | Job | Modules |
 //! | --- | --- |
-//! | judge a test | [`gaps`], [`monitors`], [`linearizability`] |
-//! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`] |
+//! | use the machine | [`limits`], [`parallel`] |
+//! | judge a test | [`Verdict`], [`exit`], [`gaps`], [`monitors`], [`linearizability`] |
+//! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`], [`text`] |
 //! | catch the panics of users' code | [`panic_hook`], [`panics`], [`panic_text`] |
 //! | talk to the user during a run | [`progress`], [`terminal`], [`variables`] |
 //! | run a test in a child process | [`process`] |
@@ -15,13 +16,16 @@
 
 #![forbid(unsafe_code)]
 
+pub mod exit;
 pub mod gaps;
+pub mod limits;
 pub mod linearizability;
 pub mod monitors;
 pub mod output;
 pub mod panic_hook;
 pub mod panic_text;
 pub mod panics;
+pub mod parallel;
 pub mod process;
 pub mod progress;
 mod reminder;
@@ -29,9 +33,12 @@ pub mod repeat;
 pub mod shrink;
 pub mod symbols;
 pub mod terminal;
+pub mod text;
 pub mod variables;
+mod verdict;
 
 pub use reminder::Reminder;
+pub use verdict::Verdict;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
