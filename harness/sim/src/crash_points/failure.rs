@@ -2,8 +2,7 @@
 
 use super::faults::{Fault, PARTS};
 use super::host::Recording;
-use super::recorder::{Chance, LoggedCall, Place, Point};
-use crate::kernel::fs::call::CallKind;
+use super::recorder::{Chance, Place, Point};
 use crate::kernel::fs::disk::{Disk, Loss};
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::{Path, Rule, Stage, Start, Symptom};
@@ -174,12 +173,9 @@ impl Failure {
             return None;
         }
         self.crashes.iter().find_map(|crash| {
-            let Recording { ended, log, .. } = &*crash.recording;
             // An action that has synced something has not skipped its work, so the loss has another cause.
-            let is_sync = |logged: &LoggedCall| matches!(logged.call.kind, CallKind::Sync(_) | CallKind::SyncAll);
-            let syncs = |stage| log.calls.iter().any(|logged| logged.stage == stage && is_sync(logged));
-            let stage = ended.settling.iter().find(|&&stage| stage < crash.point().stage && !syncs(stage))?;
-            Some((&*crash.recording, *stage))
+            let stage = crash.recording.unsynced_settling().find(|&stage| stage < crash.point().stage)?;
+            Some((&*crash.recording, stage))
         })
     }
 

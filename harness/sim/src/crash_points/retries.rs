@@ -10,9 +10,10 @@
 use super::failure::{Crash, Next};
 use super::faults::Fault;
 use super::host::{Recording, Trial};
-use super::recorder::Place;
+use super::recorder::{LoggedCall, Place};
 use super::search::{Search, Stop};
 use super::states::Effort;
+use crate::kernel::fs::call::CallKind;
 use crate::util::hash;
 use proofmark_check::AnyAction;
 use proofmark_engine::internal::link::Stage;
@@ -61,30 +62,43 @@ impl Search<'_> {
             let mut trial = failed.trial.clone();
             trial.incarnation.actions = failed.actions_until(undo.stage);
             trial.incarnation.actions.extend_from_slice(&undo.actions);
-            // A further change may overwrite what the failed action has left, or else write it from a buffer.
-            for keeps_working in [false, true] {
-                trial.incarnation.keeps_working = keeps_working;
-                self.try_undo(&trial, hash((key, "undo", number, keeps_working)))?;
+            // A further change could overwrite what the failed action has left.
+            trial.incarnation.keeps_working = false;
+            let undone = self.try_undo(&trial, hash((key, "undo", number)))?;
+
+            // If the undo has stored nothing, a further change could also write the failed action from a buffer.
+            if undone.is_some_and(|undone| undone.unsynced_settling().next().is_some()) {
+                trial.incarnation.keeps_working = true;
+                self.try_undo(&trial, hash((key, "change after an undo", number)))?;
             }
         }
         Ok(())
     }
 
-    /// Runs a trial, and crashes after its undo and after each later step.
-    fn try_undo(&self, trial: &Trial, key: u64) -> Result<(), Stop> {
+    /// Runs a trial, and crashes after its undo and after each later step. Returns `None` after a known failure.
+    fn try_undo(&self, trial: &Trial, key: u64) -> Result<Option<Arc<Recording>>, Stop> {
         let undone = match self.record(trial) {
-            Err(stop) if self.skips_as_known(key, &stop) => return Ok(()),
+            Err(stop) if self.skips_as_known(key, &stop) => return Ok(None),
             result => result?,
         };
 
-        let Some(&stage) = undone.ended.settling.first() else { return Ok(()) };
+        let Some(&stage) = undone.ended.settling.first() else { return Ok(Some(undone)) };
         // The last point follows the drop, which may write such a buffer too.
         for (index, point) in undone.log.points.iter().enumerate() {
             if point.stage > stage && point.place == Place::Idle {
                 self.try_point(&undone, index, Effort::NONE, Next::Compare)?;
             }
         }
-        Ok(())
+        Ok(Some(undone))
+    }
+}
+
+impl Recording {
+    /// Returns the stages of the actions that have repeated or undone a failed one, and have synced nothing.
+    pub(super) fn unsynced_settling(&self) -> impl Iterator<Item = usize> {
+        let is_sync = |logged: &LoggedCall| matches!(logged.call.kind, CallKind::Sync(_) | CallKind::SyncAll);
+        let syncs = move |stage| self.log.calls.iter().any(|logged| logged.stage == stage && is_sync(logged));
+        self.ended.settling.iter().copied().filter(move |&stage| !syncs(stage))
     }
 }
 
