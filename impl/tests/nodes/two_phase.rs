@@ -163,7 +163,6 @@ const MUTANTS: Mutants<Bug, Test> = Mutants {
         (Bug::CompactionKeepsOneOutcome, NOT_IN_NODES),
         (Bug::CompactionDropsWrites, NOT_IN_NODES),
     ],
-    // The search reports `AC5 termination` first.
-    survivors: &[Bug::CommitTwice],
+    survivors: &[],
     quick: &[Bug::InquiryFromMemory],
 };
