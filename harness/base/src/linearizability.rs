@@ -9,7 +9,7 @@
 //! operations (`visited`).
 //!
 //! Histories come from the simulator's clients or from real threads ([`Recording`]). One that is not linearizable can
-//! be made small ([`minimise`]). `proofmark-history` re-exports this crate, and draws histories.
+//! be made small ([`minimise`]). `proofmark-history` re-exports this module, and draws histories.
 
 #[doc(hidden)]
 pub mod internal;
