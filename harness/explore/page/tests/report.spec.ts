@@ -34,7 +34,7 @@ test.describe("without scripts", () => {
   test.use({ javaScriptEnabled: false });
 
   test("a page starts with a summary, and links unfold their targets", async ({ page }) => {
-    await page.goto(new URL("../../../report/src/samples/sound.html", import.meta.url).href);
+    await page.goto(new URL("../../../src/report/samples/sound.html", import.meta.url).href);
     await expect(page.getByRole("heading", { level: 2 }).first()).toHaveText("Summary");
     await expect(page.locator("section.check:visible")).toHaveCount(0);
 
