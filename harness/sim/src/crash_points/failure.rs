@@ -208,7 +208,7 @@ impl Failure {
 impl Crash {
     /// Returns the crash at a point that loses nothing.
     pub(super) fn lossless(recording: &Arc<Recording>, point: usize, next: Next) -> Self {
-        let disk = Arc::new(recording.log.points[point].disk.restore());
+        let disk = Arc::new(recording.log.points[point].disk().restore());
         let space = Arc::new(disk.crash_states());
         let state = Some(space.nothing_lost());
         Self { recording: Arc::clone(recording), point, disk, space, state, next }

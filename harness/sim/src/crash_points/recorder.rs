@@ -93,7 +93,8 @@ pub(super) struct Point {
     /// Number of calls before it.
     pub(super) calls: usize,
     pub(super) place: Place,
-    pub(super) disk: Snapshot,
+    /// `None` before the call that is to fail. The run without that fault has already had these crashes.
+    disk: Option<Snapshot>,
     pub(super) clock_ms: u64,
 }
 
@@ -105,6 +106,17 @@ pub(super) enum Place {
     BeforeReturn,
     /// Between two actions, or at the end of the process.
     Idle,
+}
+
+impl Point {
+    /// Returns whether the search may crash here.
+    pub(super) fn has_disk(&self) -> bool {
+        self.disk.is_some()
+    }
+
+    pub(super) fn disk(&self) -> &Snapshot {
+        self.disk.as_ref().expect("no crash is tried before the call that is to fail")
+    }
 }
 
 impl Recorder {
@@ -145,7 +157,9 @@ impl Recorder {
             return;
         }
         let mut log = lock(&self.log);
-        if (log.points.len() + 1).is_multiple_of(POINTS_PER_MEASUREMENT) && !log.is_out_of_memory {
+        let calls = log.calls.len();
+        let needs_disk = self.options.fault.is_none_or(|fault| calls > fault.call);
+        if needs_disk && (log.points.len() + 1).is_multiple_of(POINTS_PER_MEASUREMENT) && !log.is_out_of_memory {
             log.is_out_of_memory = proofmark_hooks::outside(memory::resident) > self.max_memory;
         }
         if let Some(stage) = log.stages.len().checked_sub(1)
@@ -154,8 +168,10 @@ impl Recorder {
             if self.options.announced_point == Some(log.points.len()) {
                 output::announce_crash();
             }
-            let calls = log.calls.len();
-            log.points.push(Point { stage, calls, place, disk: disk.snapshot(), clock_ms });
+            // A snapshot does this too, and the run must not depend on whether it has one.
+            disk.record_closes();
+            let disk = if needs_disk { Some(disk.snapshot()) } else { None };
+            log.points.push(Point { stage, calls, place, disk, clock_ms });
         }
     }
 

@@ -291,7 +291,7 @@ impl Search<'_> {
     pub(super) fn point_that_shows_loss(&self, run: &Recording) -> Result<Option<usize>, Stop> {
         let idle: Vec<_> =
             (0..run.log.points.len()).filter(|&point| run.log.points[point].place == Place::Idle).collect();
-        let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk.restore())) else {
+        let Some(created) = idle.first().map(|&point| Arc::new(run.log.points[point].disk().restore())) else {
             return Ok(None);
         };
 
@@ -342,7 +342,7 @@ impl Search<'_> {
             }
             Next::CrashAgain(depth) => {
                 // Before the first change, a second crash leaves nothing new.
-                let is_changed = |&point: &usize| log.points[point].disk.stamp() > log.points[0].disk.stamp();
+                let is_changed = |&point: &usize| log.points[point].disk().stamp() > log.points[0].disk().stamp();
                 for point in points.filter(is_changed) {
                     self.try_second_point(&recovery, point, depth)?;
                 }
@@ -361,7 +361,8 @@ impl Search<'_> {
     /// Tries the last crash point before the code is dropped, with all or none of the unsynced changes.
     pub(super) fn try_last_point(&self, recording: &Arc<Recording>) -> Result<(), Stop> {
         let log = &recording.log;
-        if let Some(last) = log.points.iter().rposition(|point| log.stages[point.stage] != Stage::Drop) {
+        let is_due = |point: &Point| point.has_disk() && log.stages[point.stage] != Stage::Drop;
+        if let Some(last) = log.points.iter().rposition(is_due) {
             self.try_point(recording, last, Effort::NONE, Next::Compare)?;
         }
         Ok(())

@@ -89,8 +89,8 @@ impl Search<'_> {
             let is_repeated = index > 0 && {
                 let previous = &points[index - 1];
                 previous.stage == point.stage
-                    && previous.disk.stamp() == point.disk.stamp()
-                    && previous.disk.restore().is_synced()
+                    && previous.disk().stamp() == point.disk().stamp()
+                    && previous.disk().restore().is_synced()
             };
             if point.place != Place::BeforeReturn && !is_repeated {
                 self.try_point(&paused, index, self.few_tears(), Next::Compare)?;
@@ -113,7 +113,7 @@ pub(super) fn targets(run: &Recording, first_stage: usize) -> Vec<Target> {
 fn changes_file_in_pause(recording: &Recording) -> bool {
     let log = &recording.log;
     let mut stamps =
-        log.points.iter().filter(|point| log.stages[point.stage] == Stage::Pause).map(|it| it.disk.stamp());
+        log.points.iter().filter(|point| log.stages[point.stage] == Stage::Pause).map(|it| it.disk().stamp());
     let first = stamps.next();
     stamps.next_back().is_some_and(|last| Some(last) != first)
 }

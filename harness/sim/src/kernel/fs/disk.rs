@@ -321,7 +321,7 @@ impl Disk {
     }
 
     /// Records the handles that were dropped. They cannot do so themselves, since the world may be in use then.
-    fn record_closes(&mut self) {
+    pub(crate) fn record_closes(&mut self) {
         let closed: Vec<_> = self.handles.extract_if(.., |(handle, _)| handle.strong_count() == 0).collect();
         for (_, number) in closed {
             if self.mirrors.contains_key(&number) && self.handles.iter().all(|(_, open)| *open != number) {
