@@ -20,6 +20,7 @@ use automatic::Winner;
 use proofmark_vocabulary::Describe;
 use std::cell::RefCell;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::Instant;
 
@@ -172,11 +173,13 @@ impl Check<'_> {
             return oracle::check(any, table, claims, options, watch);
         }
         let key = table.map_or(Key::Hash, |table| Key::Exact(table));
+        // Equal parts of a packed state are one value, so no property can tell them apart.
+        let judges_successors = options.identity != Identity::Fingerprints && any.compared() != Compared::Parts;
+        let invariants_hold = judges_successors.then(|| AtomicBool::new(true));
         let begin = |order| {
             let mut search = SearchState::new(OrderedModel { any, order }, key, claims, options, watch, started);
             search.share = self.options.shares_memory.then(Share::new);
-            // Equal parts of a packed state are one value, so no property can tell them apart.
-            search.judges_successors = options.identity != Identity::Fingerprints && any.compared() != Compared::Parts;
+            search.invariants_hold = invariants_hold.as_ref();
             search
         };
         let is_possible = depth_first::choose(any, self.options, claims) == Traversal::DepthFirst;

@@ -5,6 +5,7 @@ use proofmark_check::{Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain, Property};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// A walk through a square, which may also stand still. Some steps add to a count that `Hash` and `==` omit.
 struct Walk {
@@ -12,6 +13,12 @@ struct Walk {
     /// Whether a step from this place, by this offset, is counted.
     is_counted: fn([u16; 2], [u16; 2]) -> bool,
     most: u8,
+    /// Number of times that the invariant was tested.
+    tests: AtomicU64,
+}
+
+fn walk(side: u16, is_counted: fn([u16; 2], [u16; 2]) -> bool, most: u8) -> Plain<Walk> {
+    Plain(Walk { side, is_counted, most, tests: AtomicU64::new(0) })
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,7 +58,10 @@ impl Model for Walk {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("few are counted", |walk: &Self, state: &State| state.count <= walk.most)]
+        vec![Property::always("few are counted", |walk: &Self, state: &State| {
+            walk.tests.fetch_add(1, Relaxed);
+            state.count <= walk.most
+        })]
     }
 }
 
@@ -70,7 +80,7 @@ fn steps(outcome: &Outcome) -> Option<usize> {
 #[test]
 fn a_single_violation_among_many_merged_states_is_found() {
     let is_counted = |place, offset| (place, offset) == ([170, 250], [0, 0]);
-    for outcome in searches(Plain(Walk { side: 300, is_counted, most: 0 })) {
+    for outcome in searches(walk(300, is_counted, 0)) {
         assert_eq!(steps(&outcome), Some(421));
     }
 }
@@ -78,8 +88,8 @@ fn a_single_violation_among_many_merged_states_is_found() {
 #[test]
 fn so_is_one_that_needs_several_merged_states() {
     // A random walk would hardly stand still 40 times at the start.
-    let walk = || Walk { side: 4, is_counted: |place, offset| [place, offset] == [[0, 0]; 2], most: 39 };
-    for outcome in [searches(Plain(walk())), searches(Adapted::new(walk()).hash_omits("the count"))].concat() {
+    let several = || walk(4, |place, offset| [place, offset] == [[0, 0]; 2], 39);
+    for outcome in [searches(several()), searches(Adapted::new(several().0).hash_omits("the count"))].concat() {
         assert_eq!(steps(&outcome), Some(40));
     }
 }
@@ -87,18 +97,27 @@ fn so_is_one_that_needs_several_merged_states() {
 /// The first 2,000 or so states that differ in their count are within 22 steps.
 #[test]
 fn random_walks_go_deeper() {
-    for outcome in searches(Plain(Walk { side: 30, is_counted: |_, offset| offset == [0, 0], most: 29 })) {
+    for outcome in searches(walk(30, |_, offset| offset == [0, 0], 29)) {
         assert_eq!(steps(&outcome), Some(30));
+    }
+}
+
+#[test]
+fn an_invariant_that_holds_is_tested_once_for_each_step() {
+    for depth_first in [false, true] {
+        let model = Arc::new(walk(60, |_, _| false, 0));
+        let outcome = check(&model, |_| true, &Options { depth_first, ..Options::default() }, &()).unwrap();
+        assert_eq!(model.0.tests.load(Relaxed), outcome.generated);
     }
 }
 
 /// The violations have the depths 422 and 41.
 #[test]
 fn a_limit_on_the_depth_hides_only_the_violations_beyond_it() {
-    let single = Walk { side: 300, is_counted: |place, offset| (place, offset) == ([170, 250], [0, 0]), most: 0 };
-    let several = Walk { side: 4, is_counted: |place, offset| [place, offset] == [[0, 0]; 2], most: 39 };
+    let single = walk(300, |place, offset| (place, offset) == ([170, 250], [0, 0]), 0);
+    let several = walk(4, |place, offset| [place, offset] == [[0, 0]; 2], 39);
     for (walk, depth) in [(single, 422), (several, 41)] {
-        let model = Arc::new(Plain(walk));
+        let model = Arc::new(walk);
         let within = |depth| {
             let options = Options { max_depth: Some(depth), ..Options::default() };
             steps(&check(&model, |_| true, &options, &()).unwrap())
@@ -109,7 +128,7 @@ fn a_limit_on_the_depth_hides_only_the_violations_beyond_it() {
 
 #[test]
 fn a_variable_that_no_property_needs_is_still_omitted() {
-    for outcome in searches(Plain(Walk { side: 60, is_counted: |_, offset| offset == [0, 0], most: u8::MAX })) {
+    for outcome in searches(walk(60, |_, offset| offset == [0, 0], u8::MAX)) {
         assert!(matches!(outcome.properties[0].finding, Finding::Holds));
         assert_eq!((outcome.distinct, outcome.cut), (3_600, None));
     }

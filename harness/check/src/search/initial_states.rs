@@ -6,9 +6,10 @@ use super::state::SearchState;
 use crate::identity::{Print, Selected};
 use crate::model::{AnyState, Evidence, OrderedModel};
 use crate::paths::ModelPanic;
-use crate::runtime::panics::isolate;
+use crate::runtime::panics::{isolate, tolerate};
 use proofmark_vocabulary::Model;
 use std::collections::HashSet;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// An initial state within the boundary.
 pub(crate) struct Initial {
@@ -40,6 +41,11 @@ pub(crate) fn initial_states(search: &mut SearchState<'_>) -> Result<Vec<Initial
     }
     if let Some(collision) = search.sample.merge(selected) {
         return Err(Failed::Collided(collision));
+    }
+    if let Some(hold) = search.invariants_hold {
+        let claims = search.claims.of_states(&search.findings);
+        let passes = |state| claims.iter().all(|claim| claim.deciding || (claim.predicate)(search.any, state));
+        hold.fetch_and(tolerate(|| distinct.iter().all(|initial| passes(&initial.state))) == Some(true), Relaxed);
     }
     for (number, Initial { index, state, .. }) in (0..).zip(&distinct) {
         examine(model, *index, || {

@@ -11,6 +11,7 @@ use crate::model::{ErasedState, Findings, Order};
 use crate::paths::{Origins, Question};
 use crate::runtime::memory::{self, Share};
 use proofmark_vocabulary::Describe;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 /// The inputs of all expanders in one round.
@@ -20,8 +21,9 @@ pub(crate) struct Round<'a> {
     pub(crate) key: Key<'a>,
     /// The rule that selects successors for the sample.
     pub(crate) rate: Rate,
-    /// Whether each successor is tested for a violated invariant, also one that equals a known state.
-    pub(crate) judges_successors: bool,
+    /// Present if each successor is tested for a violated invariant, also one that equals a known state. It is true
+    /// while all of them and the initial states have passed, so that no state needs that test again.
+    pub(crate) invariants_hold: Option<&'a AtomicBool>,
     pub(crate) symmetry: bool,
     /// Claims that have a finding are not judged again.
     pub(crate) findings: &'a Findings,
@@ -49,7 +51,7 @@ impl<'a> Round<'a> {
             fingerprinter: Fingerprinter::new(options.fingerprint),
             key,
             rate,
-            judges_successors: false,
+            invariants_hold: None,
             symmetry: options.symmetry,
             findings,
             stop,

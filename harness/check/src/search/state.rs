@@ -14,6 +14,7 @@ use crate::results::{Compared, Counterexample, Cut, Finding};
 use crate::runtime::memory::{self, Share};
 use crate::runtime::panics::isolate;
 use proofmark_vocabulary::Describe;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 /// The inputs of a search, and its results so far.
@@ -39,8 +40,8 @@ pub(crate) struct SearchState<'a> {
     /// The state graph, if a claim needs it.
     pub(crate) graph: Option<Graph>,
     pub(crate) findings: Findings,
-    /// See [`Round::judges_successors`].
-    pub(crate) judges_successors: bool,
+    /// See [`Round::invariants_hold`].
+    pub(crate) invariants_hold: Option<&'a AtomicBool>,
     /// The first steps to a state that violates an invariant. They count only if the search ends without expanding
     /// such a state, which shows that the invariant reads a variable that `==` omits.
     pub(crate) of_successors: Findings,
@@ -78,7 +79,7 @@ impl<'a> SearchState<'a> {
             roots: Roots::new(any.clone(), order),
             graph: claims.needs_graph().then(|| Graph::new(PARTITIONS)),
             findings: Findings::new(claims.len()),
-            judges_successors: false,
+            invariants_hold: None,
             of_successors: Findings::new(claims.len()),
             near_limit: Findings::new(claims.len()),
             distinct: 0,
@@ -97,7 +98,7 @@ impl<'a> SearchState<'a> {
             tally: self.tally.clone(),
             graph: self.graph.as_ref().map(Graph::with_ids),
             findings: self.findings.clone(),
-            judges_successors: self.judges_successors,
+            invariants_hold: self.invariants_hold,
             of_successors: self.of_successors.clone(),
             distinct: self.distinct,
             ..Self::new(model, self.key, self.claims, self.options, self.watch, self.started)
@@ -241,7 +242,7 @@ impl<'a> SearchState<'a> {
     pub(crate) fn round(&self) -> Round<'_> {
         let round = Round::new(self.order, self.key, self.sample.rate(), self.options, &self.findings, self.stop());
         let origins = Some(Origins { roots: &self.roots, log: &self.log });
-        Round { origins, judges_successors: self.judges_successors, ..round }
+        Round { origins, invariants_hold: self.invariants_hold, ..round }
     }
 
     pub(crate) fn stop(&self) -> Stop<'a> {

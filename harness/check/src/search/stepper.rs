@@ -14,6 +14,7 @@ use crate::paths::Question;
 use crate::runtime::panics::tolerate;
 use proofmark_vocabulary::Describe;
 use std::mem::needs_drop;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// A model with its claims, and its type erased.
 pub(crate) trait AnyStepper: Sync {
@@ -95,7 +96,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         let of_states = self.claims.of_states(round.findings);
         for (state, number) in states.typed::<D::State>().iter().zip(first..) {
             work.number = number;
-            self.judge_state(state, &of_states, work);
+            self.judge_state(state, &of_states, round, work);
             if let Some(classes) = self.classes {
                 let marks = self.marks(classes, state, work);
                 work.recording.marks.push(marks);
@@ -160,7 +161,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             path.truncate(ancestors);
             path.push(state);
             let state = &path.as_slice()[ancestors];
-            self.judge_state(state, of_states, work);
+            self.judge_state(state, of_states, round, work);
             work.question = Question::Actions;
             round.order.list(self.model, state, &mut expansion.actions);
             if !work.report.of_states.is_empty() || !work.held.may_insert(expansion.actions.len()) {
@@ -204,7 +205,7 @@ impl<D: Describe> Stepper<'_, D> {
         let of_steps = compact::to_vec(of_steps);
         let has_classes = self.classes.is_some_and(Classes::depend_on_actions);
         let mut of_successors = self.claims.of_states(round.findings);
-        of_successors.retain(|of_state| round.judges_successors && !of_state.deciding);
+        of_successors.retain(|of_state| round.invariants_hold.is_some() && !of_state.deciding);
         Expansion {
             needs_actions: has_classes || !of_steps.is_empty() || !self.model.action_kinds().is_empty(),
             of_steps,
@@ -217,8 +218,13 @@ impl<D: Describe> Stepper<'_, D> {
     }
 
     #[inline]
-    fn judge_state(&self, state: &D::State, claims: &[StateClaim<'_, D>], work: &mut Work) {
+    fn judge_state(&self, state: &D::State, claims: &[StateClaim<'_, D>], round: &Round<'_>, work: &mut Work) {
+        // The thread that has generated the state has cleared the flag before it passed the state on.
+        let has_passed = matches!(round.invariants_hold, Some(hold) if hold.load(Relaxed));
         for &StateClaim { claim, predicate, deciding } in claims {
+            if has_passed && !deciding {
+                continue;
+            }
             work.question = Question::Claim(claim);
             if predicate(self.model, state) == deciding {
                 work.report.of_states.offer(claim, || Evidence::State(work.number, None));
@@ -227,16 +233,19 @@ impl<D: Describe> Stepper<'_, D> {
     }
 
     /// Records the step by the action with this index if it leads to a state that violates an invariant. A panic is
-    /// left to the state's own turn, which reports the steps to it.
+    /// left to the state's own turn, which reports the steps to it. Returns whether the state has passed.
     #[inline(never)]
-    fn judge_successor(&self, next: &D::State, claims: &[StateClaim<'_, D>], index: usize, work: &mut Work) {
-        tolerate(|| {
+    fn judge_successor(&self, next: &D::State, claims: &[StateClaim<'_, D>], index: usize, work: &mut Work) -> bool {
+        let mut holds = true;
+        let returned = tolerate(|| {
             for &StateClaim { claim, predicate, .. } in claims {
                 if !predicate(self.model, next) {
+                    holds = false;
                     work.report.of_successors.offer(claim, || Evidence::Step(work.number, index, None));
                 }
             }
         });
+        holds && returned.is_some()
     }
 
     /// Returns the predicates of the liveness properties that hold in a state.
@@ -406,8 +415,11 @@ impl<D: Describe> Stepper<'_, D> {
                     self.judge_step(of_steps, (state, action, next), index, work);
                 }
             }
-            if !of_successors.is_empty() {
-                self.judge_successor(next, of_successors, index, work);
+            if let Some(hold) = round.invariants_hold
+                && !of_successors.is_empty()
+                && !self.judge_successor(next, of_successors, index, work)
+            {
+                hold.store(false, Relaxed);
             }
 
             let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
