@@ -26,7 +26,7 @@ use crate::cli::human;
 use crate::cli::trace::MOST_STATES;
 use crate::report::format::{self, link_option};
 use proofmark_check::verdict::Judgement;
-use proofmark_check::{Options, counterexample_file};
+use proofmark_check::{Options, SearchStrategy, counterexample_file};
 use proofmark_conform::external_trace::TraceOptions;
 use proofmark_conform::gaps::{self, Accepted, Gap};
 use proofmark_conform::links::{Link, LinkResult, Linked, Plan};
@@ -83,7 +83,7 @@ impl Checks {
     pub fn check_bound<M: Catalogued>(&self, bound: &str) {
         let registry = Registry::new().model::<M>();
         let entry = &registry.models()[0];
-        let judgement = judge(entry, bound, Options { chooses_search: true, ..Options::default() });
+        let judgement = judge(entry, bound, Options { strategy: SearchStrategy::Both, ..Options::default() });
         let next = in_a_program("model", &format!("check {} --bound {bound}", M::NAME));
         self.require_ok(entry, bound, &judgement, &next);
     }

@@ -6,7 +6,7 @@ use crate::common::{
     Claim, Fair, Graph, LABELS, NAMES, Quotient, check_all, naive, one_thread, property, verdict, verdict_of,
 };
 use proofmark_check::AnyModel;
-use proofmark_harness::check::{Engine, Fingerprint, Identity, Options, Outcome, Traversal, check};
+use proofmark_harness::check::{Engine, Fingerprint, Identity, Options, Outcome, SearchStrategy, Traversal, check};
 use proofmark_vocabulary::{Describe, Strength};
 use proptest::prelude::*;
 use std::sync::Arc;
@@ -119,7 +119,7 @@ pub(crate) fn assert_same_depth_first(
 ) -> Outcome {
     let graph = Arc::new(graph.clone());
     let mut expected = check(&graph, selected, &options, &()).unwrap();
-    options.depth_first = true;
+    options.strategy = SearchStrategy::DepthFirst;
     let found = check(&graph, selected, &options, &()).unwrap();
     if expected.properties.iter().any(|property| property.counterexample().is_some()) {
         assert_eq!(found.traversal, Traversal::BreadthFirstAfterViolation);

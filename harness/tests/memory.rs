@@ -3,7 +3,7 @@
 mod common;
 
 use common::{check_all, one_thread};
-use proofmark_harness::check::{Cut, Options, check};
+use proofmark_harness::check::{Cut, Options, SearchStrategy, check};
 use proofmark_harness::memory;
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::hash::{Hash, Hasher};
@@ -98,7 +98,7 @@ fn the_memory_is_not_exceeded_within_a_round() {
     // Here each thread holds all successors of its state at once, and they take a sixth of the room.
     let model = Arc::new(Plain(Heavy { held: Arc::default() }));
     let limit = memory::resident() + ROOM;
-    let options = Options { threads: 2, memory: Some(limit), depth_first: true, ..one_thread() };
+    let options = Options { threads: 2, memory: Some(limit), strategy: SearchStrategy::DepthFirst, ..one_thread() };
     assert_eq!(check(&model, |_| true, &options, &()).unwrap().cut, Some(Cut::Memory(limit)));
     let most = model.0.held.most.load(Relaxed);
     assert!(most < 3 * ROOM, "the depth-first search held {} MiB", most >> 20);

@@ -6,7 +6,7 @@ mod omitted;
 mod probes;
 
 use crate::collections::distinct::index::MOST_ALIKE;
-use crate::control::{Engine, Identity, Options, Watch};
+use crate::control::{Engine, Identity, Options, SearchStrategy, Watch};
 use crate::identity::{Key, Table, WhileUsable};
 use crate::liveness::{Classes, GraphClaim, LEFT};
 use crate::model::{AnyModel, Claims, Order, OrderedModel, Query};
@@ -121,18 +121,19 @@ impl Check<'_> {
         let possible = depth_first::choose(self.any, self.options, self.claims);
         let abandoned = Abandoned::default();
         let mut outcome = self.keep_states_apart(&abandoned)?;
-        if self.options.depth_first {
+        let is_depth_first = self.options.strategy == SearchStrategy::DepthFirst;
+        if is_depth_first {
             outcome.traversal = possible;
         }
         let would_gain = self.any.has_heap_states() && outcome.comparison.compared == Compared::Sample;
         let may_need_paths =
             outcome.properties.iter().flat_map(|property| &property.witnessed).any(|(name, _)| *name == LEFT);
         outcome.favours_depth_first =
-            would_gain && !may_need_paths && possible == Traversal::DepthFirst && !self.options.depth_first;
+            would_gain && !may_need_paths && possible == Traversal::DepthFirst && !is_depth_first;
         if let Some(lead) = abandoned.into_inner() {
             depth_first::complete(self.any, self.claims, lead, &mut outcome);
             // Nobody has asked for another search, so the breadth-first one needs no explanation.
-            if !self.options.depth_first && outcome.traversal != Traversal::DepthFirstCounterexample {
+            if !is_depth_first && outcome.traversal != Traversal::DepthFirstCounterexample {
                 outcome.traversal = Traversal::BreadthFirst;
             }
         }
@@ -183,7 +184,7 @@ impl Check<'_> {
             search
         };
         let is_possible = depth_first::choose(any, self.options, claims) == Traversal::DepthFirst;
-        if self.options.depth_first && is_possible && abandoned.borrow().is_none() {
+        if options.strategy == SearchStrategy::DepthFirst && is_possible && abandoned.borrow().is_none() {
             match self.once(&mut |stepper, of_graph| depth_first::descend(stepper, of_graph, begin(Order::Listed))) {
                 Ok(Err(lead)) => *abandoned.borrow_mut() = Some(lead),
                 Ok(Ok(outcome)) => return Ok(Ok(outcome)),

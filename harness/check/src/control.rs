@@ -5,5 +5,5 @@ mod options;
 mod progress;
 
 pub use memory_limit::MemoryLimit;
-pub use options::{Engine, Fingerprint, Identity, Options};
+pub use options::{Engine, Fingerprint, Identity, Options, SearchStrategy};
 pub use progress::{Details, Progress, Watch};

@@ -4,7 +4,7 @@
 //!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
-//! every run and with any number of threads. With [`Options::depth_first`], a faster search without an order comes
+//! every run and with any number of threads. With [`SearchStrategy::DepthFirst`], a faster search without an order comes
 //! first. In a test, both searches take turns, and a violation beyond the first 65,536 states may get a longer
 //! counterexample. See `docs/internals/search.md` for the invariants.
 //!
@@ -52,7 +52,7 @@ pub mod state_space;
 
 pub use check::check;
 pub use collections::{distinct, intern};
-pub use control::{Details, Engine, Fingerprint, Identity, Options, Progress, Watch};
+pub use control::{Details, Engine, Fingerprint, Identity, Options, Progress, SearchStrategy, Watch};
 pub use display::{state_text, text};
 pub use liveness::{LEFT, PENDING};
 pub use model::{AnyAction, AnyModel, AnyState, behaviour, twin, two_of_one_name};

@@ -1,50 +1,32 @@
 //! The search of a test has the results of the breadth-first one, and reaches both shallow and deep bugs soon.
 
-use crate::collisions::models::{Graph, Text};
-use crate::depth_first::tree;
-use crate::{by_fingerprints, without_method};
-use proofmark_check::{AnyModel, Compared, Options, Outcome, Traversal, check};
-use proofmark_vocabulary::{AnyRefinement, Describe, Divergence, Formula, Model, Plain, Property, Temporal, Value};
-use std::collections::HashSet;
-use std::fmt;
+use crate::models::{Graph, Heavy, Text, shuffled};
+use crate::{by_fingerprints, depth_first, erased, fail_fast, of_test, result, search, steps};
+use proofmark_check::{Compared, Options, Outcome, SearchStrategy, Traversal};
+use proofmark_vocabulary::Temporal;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 /// Checks a graph in both ways, requires the same results, and returns the outcome of the automatic search.
 #[track_caller]
 fn agrees(graph: Graph, options: Options) -> Outcome {
-    // The states of an erased model are on the heap.
-    let model = Arc::new(AnyModel::new(Arc::new(graph)));
-    let mut options = of_test(options);
-    let found = check(&model, |_| true, &options, &()).unwrap();
-    options.chooses_search = false;
-    let expected = check(&model, |_| true, &options, &()).unwrap();
-
-    let result = |outcome| format!("{:?}", Outcome { depth: 0, collision_probability: 0.0, ..without_method(outcome) });
-    assert_eq!(result(&found), result(&expected));
+    let model = erased(graph);
+    let options = of_test(options);
+    let found = search(&model, &options);
+    let expected = search(&model, &Options { strategy: SearchStrategy::BreadthFirst, ..options });
+    assert_eq!(result(&Outcome { depth: expected.depth, ..found.clone() }), result(&expected));
     found
 }
 
-/// Returns the options of `check!`, without the turns that depend on time.
-pub(crate) fn of_test(options: Options) -> Options {
-    Options { is_test: true, chooses_search: true, skips_turns: true, ..options }
-}
-
 /// Searches a graph exactly as a test does.
-fn search_in_turns(graph: Graph, count: usize) -> Outcome {
-    let mut options = of_test(threads(count));
-    options.skips_turns = false;
-    check(&Arc::new(AnyModel::new(Arc::new(graph))), |_| true, &options, &()).unwrap()
+fn search_in_turns(graph: Graph, threads: usize) -> Outcome {
+    search(&erased(graph), &Options { strategy: SearchStrategy::Both, ..of_test(fail_fast(threads)) })
 }
 
-/// Searches an erased model as a test does.
-fn search(model: impl Describe, count: usize) -> Outcome {
-    check(&Arc::new(AnyModel::new(Arc::new(model))), |_| true, &of_test(threads(count)), &()).unwrap()
-}
-
-fn threads(threads: usize) -> Options {
-    Options { threads, fail_fast: true, ..Options::default() }
+/// Searches a graph as a test does, but without turns.
+fn search_as_test(graph: Graph, threads: usize) -> Outcome {
+    search(&erased(graph), &of_test(fail_fast(threads)))
 }
 
 /// The side of a square whose states are too many for the sample of a search by fingerprints.
@@ -53,10 +35,10 @@ const SIDE: u64 = 280;
 #[test]
 fn only_a_small_model_is_finished_breadth_first() {
     for (side, options, traversal, compared) in [
-        (45, threads(2), Traversal::BreadthFirst, Compared::All),
-        (50, threads(2), Traversal::DepthFirst, Compared::All),
-        (SIDE, threads(2), Traversal::DepthFirst, Compared::All),
-        (SIDE, by_fingerprints(threads(2)), Traversal::DepthFirst, Compared::Sample),
+        (45, fail_fast(2), Traversal::BreadthFirst, Compared::All),
+        (50, fail_fast(2), Traversal::DepthFirst, Compared::All),
+        (SIDE, fail_fast(2), Traversal::DepthFirst, Compared::All),
+        (SIDE, by_fingerprints(fail_fast(2)), Traversal::DepthFirst, Compared::Sample),
     ] {
         for goal in [None, Some(side * side - 1)] {
             let outcome = agrees(Graph { goal, ..Graph::square(side) }, options.clone());
@@ -67,7 +49,7 @@ fn only_a_small_model_is_finished_breadth_first() {
 
 #[test]
 fn random_graphs_have_the_same_counts() {
-    for (seed, options) in [(2, threads(1)), (3, threads(3)), (3, by_fingerprints(threads(2)))] {
+    for (seed, options) in [(2, fail_fast(1)), (3, fail_fast(3)), (3, by_fingerprints(fail_fast(2)))] {
         assert_eq!(agrees(Graph::random(seed, 130_000), options).traversal, Traversal::DepthFirst);
     }
 }
@@ -75,10 +57,10 @@ fn random_graphs_have_the_same_counts() {
 /// The breadth-first search expands the end of the first row, and the depth-first one the step back there.
 #[test]
 fn a_loop_through_the_states_of_both_searches_is_found() {
-    let square = Graph::square(SIDE).successors;
+    let square = Graph::square(SIDE).actions;
     let back = |at| (at == SIDE * SIDE - 2).then_some(SIDE - 3);
     let graph = Graph::new(move |at| square(at).into_iter().chain(back(at)).collect());
-    let outcome = agrees(Graph { goal: Some(SIDE * SIDE - 1), ..graph }, threads(2));
+    let outcome = agrees(Graph { goal: Some(SIDE * SIDE - 1), ..graph }, fail_fast(2));
     assert_eq!(outcome.traversal, Traversal::BreadthFirst);
 }
 
@@ -86,10 +68,10 @@ fn a_loop_through_the_states_of_both_searches_is_found() {
 fn the_search_is_breadth_first_where_the_order_matters() {
     let square = || Graph::square(SIDE);
     for (graph, options) in [
-        (Graph { bad: SIDE * SIDE - 5, ..square() }, Options { fail_fast: false, ..threads(2) }),
-        (Graph { text: Text::NoiseFrom(0), ..square() }, threads(2)),
-        (square(), Options { max_states: Some(70_000), ..threads(2) }),
-        (square(), Options { timeout: Some(Duration::from_secs(3_600)), ..threads(2) }),
+        (Graph { bad: SIDE * SIDE - 5, ..square() }, Options { fail_fast: false, ..fail_fast(2) }),
+        (Graph { text: Text::NoiseFrom(0), ..square() }, fail_fast(2)),
+        (square(), Options { max_states: Some(70_000), ..fail_fast(2) }),
+        (square(), Options { timeout: Some(Duration::from_secs(3_600)), ..fail_fast(2) }),
     ] {
         assert_eq!(agrees(graph, options).traversal, Traversal::BreadthFirst);
     }
@@ -105,8 +87,8 @@ fn each_collision_is_noticed() {
 
     for (one, other) in pairs {
         for count in [1, 3] {
-            let graph = tree(SIZE).hashing(move |at| if at == other { one } else { at });
-            let outcome = search(graph, count);
+            let graph = Graph::tree(SIZE).hashing(move |at| if at == other { one } else { at });
+            let outcome = search_as_test(graph, count);
             assert!(
                 outcome.distinct == SIZE && outcome.comparison.collision.is_some(),
                 "{one} and {other}, {count} threads"
@@ -121,7 +103,7 @@ const HUGE: u64 = (1 << 40) - 1;
 /// Returns a binary tree that no search can finish. The depth-first search begins on the right.
 fn huge_tree() -> Graph {
     let expanded = AtomicU64::new(0);
-    Graph::new(move |at| {
+    Graph::tree(HUGE).observing(move |_| {
         let count = expanded.fetch_add(1, Relaxed);
         assert!(count < 20_000_000, "the search would fill the memory");
 
@@ -129,7 +111,6 @@ fn huge_tree() -> Graph {
         if count > 4_000_000 && count.is_multiple_of(64) {
             std::thread::sleep(Duration::from_millis(1));
         }
-        if at < HUGE / 2 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }
     })
 }
 
@@ -158,19 +139,15 @@ fn a_deep_bug_that_the_breadth_first_search_would_never_reach_is_found() {
 
 #[test]
 fn a_test_that_asks_for_a_depth_first_search_does_not_wait_for_a_shortest_counterexample() {
-    let mut options = of_test(threads(1));
-    options.depth_first = true;
-    let model = Arc::new(AnyModel::new(Arc::new(Graph { bad: HUGE - 1, ..huge_tree() })));
-    let outcome = check(&model, |_| true, &options, &()).unwrap();
-    assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 40);
-    assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
+    let outcome = search(&erased(Graph { bad: HUGE - 1, ..huge_tree() }), &depth_first(of_test(fail_fast(1))));
+    assert_eq!((steps(&outcome), outcome.traversal), (Some(39), Traversal::DepthFirstCounterexample));
 }
 
 #[test]
 fn the_search_for_a_shortest_counterexample_ends_early_if_states_have_many_steps() {
-    let tree = huge_tree().successors;
+    let tree = huge_tree().actions;
     let graph = Graph::new(move |at| [vec![at; 300], tree(at)].concat());
-    let outcome = search(Graph { bad: HUGE - 1, ..graph }, 1);
+    let outcome = search_as_test(Graph { bad: HUGE - 1, ..graph }, 1);
     assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
     assert!(outcome.generated < 65_536 * 300, "{}", outcome.generated);
 }
@@ -178,7 +155,7 @@ fn the_search_for_a_shortest_counterexample_ends_early_if_states_have_many_steps
 #[test]
 fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
     let [one, four] = [1, 4].map(|count| {
-        let outcome = search(Graph { bad: HUGE - 1_000, ..huge_tree() }, count);
+        let outcome = search_as_test(Graph { bad: HUGE - 1_000, ..huge_tree() }, count);
         outcome.properties[0].counterexample().unwrap().clone()
     });
     assert_eq!(one, four);
@@ -186,7 +163,7 @@ fn a_deep_bug_that_shows_soon_is_reached_alike_by_any_number_of_threads() {
 
 #[test]
 fn a_deep_dead_end_before_the_goal_is_found() {
-    let outcome = search(Graph { goal: Some(HUGE), ..huge_tree() }, 1);
+    let outcome = search_as_test(Graph { goal: Some(HUGE), ..huge_tree() }, 1);
     let counterexample = outcome.properties[1].counterexample().unwrap();
     assert_eq!((counterexample.steps.len(), counterexample.back_to), (40, Some(39)));
     assert_eq!(outcome.traversal, Traversal::DepthFirstCounterexample);
@@ -201,7 +178,7 @@ fn a_dead_end_after_the_goal_is_no_violation() {
             Some(index @ ..10_000) => vec![goal + 2 * index + 1, goal + 2 * index + 2],
             Some(_) => Vec::new(),
         };
-        let outcome = agrees(Graph { goal: Some(goal), ..Graph::new(successors) }, threads(3));
+        let outcome = agrees(Graph { goal: Some(goal), ..Graph::new(successors) }, fail_fast(3));
         assert_eq!(outcome.traversal, Traversal::DepthFirst);
     }
 }
@@ -212,12 +189,10 @@ fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
     const SIDE: u64 = 120;
     let expanded = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&expanded);
-    let square = Graph::square(SIDE).successors;
-    let graph = Graph::new(move |at| {
+    let graph = Graph::square(SIDE).observing(move |_| {
         if counter.fetch_add(1, Relaxed) == 12_000 {
             std::thread::sleep(Duration::from_millis(150));
         }
-        square(at)
     });
 
     assert_eq!(search_in_turns(graph, 1).distinct, SIDE * SIDE);
@@ -225,133 +200,47 @@ fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
     assert!(expanded.load(Relaxed) < SIDE * SIDE + 4_000, "{expanded:?}");
 }
 
-/// A binary tree that lists its actions in a random order. It refines a specification that counts its steps.
-struct Shuffled {
-    size: u64,
-}
-
-impl Model for Shuffled {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
-        let children = [2 * state + 1, 2 * state + 2].into_iter().filter(|&child| child < self.size);
-        actions.extend(children.collect::<HashSet<_>>());
-    }
-
-    fn next_state(&self, _: &u64, child: u64) -> Option<u64> {
-        Some(child)
-    }
-}
-
-impl Describe for Shuffled {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn action_kind(&self, _: &u64) -> usize {
-        0
-    }
-
-    fn action_in_words(&self, child: &u64) -> String {
-        format!("to {child}")
-    }
-
-    fn value(&self, state: &u64) -> Value {
-        Value::Text(state.to_string())
-    }
-
-    fn temporal(&self) -> Vec<Temporal<Self>> {
-        vec![
-            Temporal::always("is no leaf of the huge tree", |_, &state| state < HUGE / 2),
-            Temporal { name: "refines", formula: Formula::Refinement(Box::new(StepCounter(AtomicU64::new(0)))) },
-        ]
-    }
-}
-
-struct StepCounter(AtomicU64);
-
-impl AnyRefinement<Shuffled> for StepCounter {
-    fn initial(&self, _: &u64) -> Result<(), Divergence> {
-        Ok(())
-    }
-
-    fn step(&self, _: &u64, _: &u64, _: &u64) -> Result<(), Divergence> {
-        self.0.fetch_add(1, Relaxed);
-        Ok(())
-    }
-
-    fn witnessed(&self) -> Vec<(&'static str, u64)> {
-        vec![("step", self.0.load(Relaxed))]
-    }
+/// Returns a binary tree that lists its actions in a random order. It refines a specification that counts its steps.
+fn shuffled_tree(size: u64) -> Graph {
+    let children = Graph::tree(size).actions;
+    Graph::new(move |at| shuffled(children(at))).claiming(move || {
+        let is_inner = Temporal::always("is no leaf of the huge tree", |_: &Graph, at| at.value < HUGE / 2);
+        vec![is_inner, Graph { kinds: &["step"], ..Graph::tree(size) }.refinement()]
+    })
 }
 
 #[test]
 fn a_refinement_counts_each_step_once() {
-    let outcome = search(Shuffled { size: 300_000 }, 2);
+    let outcome = search_as_test(shuffled_tree(300_000), 2);
     assert_eq!((outcome.distinct, outcome.traversal), (300_000, Traversal::DepthFirst));
     assert_eq!(outcome.properties[1].witnessed, [("step", 299_999)]);
 }
 
 #[test]
 fn a_deep_bug_is_found_if_the_order_of_actions_changes() {
-    let outcome = search(Shuffled { size: HUGE }, 1);
-    let states = outcome.properties[0].counterexample().unwrap().steps.len();
-    assert_eq!((states, outcome.traversal), (40, Traversal::DepthFirstCounterexample));
+    let outcome = search_as_test(shuffled_tree(HUGE), 1);
+    assert_eq!((steps(&outcome), outcome.traversal), (Some(39), Traversal::DepthFirstCounterexample));
 }
 
-/// An endless tree with 50 branches at each deep state. It records the greatest depth that was expanded.
-struct Wide(AtomicU32);
-
-/// A state that claims to be large if it is deep.
-#[derive(Clone, PartialEq, Hash)]
-struct Node {
-    depth: u32,
-    number: Box<u64>,
-}
-
-impl fmt::Debug for Node {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.number, " ".repeat(if self.depth > 20 { 50_000 } else { 0 }))
-    }
-}
-
-impl Model for Wide {
-    type State = Node;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<Node> {
-        vec![Node { depth: 0, number: Box::new(0) }]
-    }
-
-    fn actions(&self, node: &Node, actions: &mut Vec<u64>) {
-        self.0.fetch_max(node.depth, Relaxed);
-        actions.extend(1..=if node.depth > 20 { 50 } else { 2 });
-    }
-
-    fn next_state(&self, node: &Node, branch: u64) -> Option<Node> {
-        let branches = if node.depth > 20 { 51 } else { 2 };
-        Some(Node { depth: node.depth + 1, number: Box::new(node.number.wrapping_mul(branches).wrapping_add(branch)) })
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("not this one", |_, node: &Node| *node.number != 70_000)]
-    }
-}
-
-/// At a depth of 1,000, the waiting states would take 5 GB, and the path only 100 MB.
+/// The tree is endless. Its deep states have 50 branches, and claim to be large. At a depth of 1,000, the waiting states
+/// would take 5 GB, and the path only 100 MB.
 #[test]
 fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
-    let model = Arc::new(Plain(Wide(0.into())));
-    let options = Options { chooses_search: true, ..threads(1) };
-    let outcome = check(&model, |_| true, &options, &()).unwrap();
-    assert!(outcome.properties[0].counterexample().is_some());
-    let depth = model.0.0.load(Relaxed);
-    assert!((21..1_000).contains(&depth), "{depth}");
+    // A number is its depth times this, plus its place in the level.
+    const LEVEL: u64 = 1 << 48;
+    let greatest_depth = Arc::new(AtomicU64::new(0));
+    let recorded = Arc::clone(&greatest_depth);
+    let graph = Graph::new(move |at| {
+        let depth = at / LEVEL;
+        recorded.fetch_max(depth, Relaxed);
+        let (branches, factor) = if depth > 20 { (50, 51) } else { (2, 2) };
+        (1..=branches).map(|branch| (depth + 1) * LEVEL + (at % LEVEL * factor + branch) % LEVEL).collect()
+    });
+    let graph = Graph { bad: 16 * LEVEL + 70_000, ..graph };
+    let (model, _) = Heavy { text: |at| if at / LEVEL > 20 { 50_000 } else { 0 }, ..Heavy::new(graph) }.counted();
+
+    assert!(steps(&search(&model, &Options { strategy: SearchStrategy::Both, ..fail_fast(1) })).is_some());
+    assert!((21..1_000).contains(&greatest_depth.load(Relaxed)), "{greatest_depth:?}");
 }
 
 /// Number of states of a full binary tree that is too large for the sample of a search by fingerprints.
@@ -366,16 +255,15 @@ fn a_single_collision_in_a_narrow_level_after_a_wide_one_is_noticed() {
             _ => Vec::new(),
         });
         let graph = graph.hashing(|at| if at == TREE + 180_000 { TREE + 200_000 } else { at });
-        assert!(agrees(graph, by_fingerprints(threads(count))).comparison.collision.is_some());
+        assert!(agrees(graph, by_fingerprints(fail_fast(count))).comparison.collision.is_some());
     }
 }
 
 #[test]
 fn a_single_collision_with_an_early_state_is_noticed() {
     for early in [0, 2] {
-        let graph = tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
-        let model = Arc::new(AnyModel::new(Arc::new(graph)));
-        let outcome = check(&model, |_| true, &by_fingerprints(of_test(threads(2))), &()).unwrap();
+        let graph = Graph::tree(TREE).hashing(move |at| if at == 200_001 { early } else { at });
+        let outcome = search(&erased(graph), &by_fingerprints(of_test(fail_fast(2))));
         assert!(outcome.distinct == TREE && outcome.comparison.collision.is_some());
     }
 }

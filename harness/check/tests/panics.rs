@@ -1,6 +1,6 @@
 //! The text of a panic in a model: how to get there, and what the model was asked.
 
-use proofmark_check::{AnyModel, Cut, Options, check, panics};
+use proofmark_check::{AnyModel, Cut, Options, SearchStrategy, check, panics};
 use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -164,7 +164,7 @@ fn a_panic_tells_the_steps_the_state_and_what_was_asked() {
 }
 
 fn told_depth_first(model: Tree, options: Options) -> String {
-    let options = Options { depth_first: true, ..options };
+    let options = Options { strategy: SearchStrategy::DepthFirst, ..options };
     told_with(model, &|name| name != "arrives", &options)
 }
 
@@ -193,7 +193,7 @@ fn a_panic_that_only_the_depth_first_search_reaches_has_its_steps() {
 #[test]
 fn a_panic_in_a_property_does_not_hide_its_violation() {
     let model = Arc::new(Tree { broken: Broken::Property, from: 9_000, wrong: Some(1) });
-    let options = Options { depth_first: true, ..threads(1) };
+    let options = Options { strategy: SearchStrategy::DepthFirst, ..threads(1) };
     let outcome = check(&model, |name| name == "in range", &options, &()).unwrap();
     assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 2);
 }
@@ -282,10 +282,11 @@ impl Model for Unordered {
 
 #[test]
 fn the_order_of_actions_does_not_change_what_is_told() {
-    let first = told(Plain(Unordered), &threads(1));
+    let model = AnyModel::new(Arc::new(Plain(Unordered)));
+    let first = told(model.clone(), &threads(1));
     assert!(first.starts_with("the model panicked\n  steps:\n    0  initially\n         0\n    1  "), "{first}");
     assert!(first.contains("\n  action: 1\n  panic: ") && first.ends_with(" is no good for 1"), "{first}");
     for count in [1, 4, 4] {
-        assert_eq!(told(Plain(Unordered), &threads(count)), first);
+        assert_eq!(told(model.clone(), &threads(count)), first);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::internal::gaps::Accepted;
 use crate::internal::store::is_valid_name;
-use proofmark_check::{Identity, Options};
+use proofmark_check::{Identity, Options, SearchStrategy};
 use std::time::Duration;
 
 /// Limits and options for [`check!`](crate::check) and [`checker!`](crate::checker).
@@ -235,7 +235,7 @@ impl Config {
     /// the model reads.
     pub fn breadth_first(mut self) -> Self {
         self.is_breadth_first = true;
-        self.options.depth_first = false;
+        self.options.strategy = SearchStrategy::BreadthFirst;
         self
     }
 
@@ -243,7 +243,7 @@ impl Config {
     /// most large models, but may take long to reach a shallow bug. As by default, a deep violation may get a shrunk
     /// counterexample instead of a shortest one.
     pub fn depth_first(mut self) -> Self {
-        self.options.depth_first = true;
+        self.options.strategy = SearchStrategy::DepthFirst;
         self
     }
 
@@ -333,12 +333,13 @@ impl Config {
     pub(crate) fn options_of_check(&self) -> Options {
         let mut options = self.options.clone();
         options.is_optimised = self.is_optimised;
-        // A test with a limit may expect a violation within it, which depends on the order of the search.
-        options.chooses_search = !self.is_breadth_first && options.memory.is_none();
         if self.accepts_states {
             // Only this order reaches the same states on every run, and expands all that it counts.
-            options.chooses_search = false;
-            options.depth_first = false;
+            options.strategy = SearchStrategy::BreadthFirst;
+        } else if options.strategy == SearchStrategy::BreadthFirst && !self.is_breadth_first && options.memory.is_none()
+        {
+            // A test with a limit may expect a violation within it, which depends on the order of the search.
+            options.strategy = SearchStrategy::Both;
         }
         options
     }
@@ -356,7 +357,7 @@ impl Config {
             (if self.accepts_states { "up_to_states" } else { "max_states" }, options.max_states.is_some()),
             ("max_memory", options.memory.is_some()),
             ("breadth_first", self.is_breadth_first),
-            ("depth_first", options.depth_first),
+            ("depth_first", options.strategy == SearchStrategy::DepthFirst),
             ("exact", options.identity == Identity::Exact),
             ("fingerprints", options.identity == Identity::Fingerprints),
             ("symmetry", options.symmetry),

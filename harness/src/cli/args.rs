@@ -11,7 +11,7 @@ use super::trace::MOST_STATES;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use proofmark_check::memory;
 use proofmark_check::simulate::Walks;
-use proofmark_check::{Engine, Fingerprint, Identity, Options};
+use proofmark_check::{Engine, Fingerprint, Identity, Options, SearchStrategy};
 use proofmark_conform::gaps::{Accepted, Spelling};
 use proofmark_conform::links::Link;
 use proofmark_input::names::InputError;
@@ -439,7 +439,7 @@ impl Check {
             max_states: self.max_states,
             timeout: self.timeout,
             fail_fast: self.fail_fast,
-            depth_first: self.depth_first,
+            strategy: if self.depth_first { SearchStrategy::DepthFirst } else { SearchStrategy::BreadthFirst },
             ..self.comparison.apply_to(Options::default())
         }
     }

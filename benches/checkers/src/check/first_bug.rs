@@ -1,6 +1,6 @@
 //! The time to the first counterexample.
 
-use proofmark_check::{Identity, Options, check, memory};
+use proofmark_check::{Identity, Options, SearchStrategy, check, memory};
 use proofmark_vocabulary::Plain;
 use stateright::{Checker, Model, Property};
 use std::sync::Arc;
@@ -52,7 +52,7 @@ impl Bug {
             fail_fast: true,
             memory: memory::safe_share(),
             is_test: true,
-            chooses_search: true,
+            strategy: SearchStrategy::Both,
             is_optimised: true,
             ..Options::default()
         };

@@ -3,7 +3,7 @@
 use super::{IS_OPTIMISED, bare};
 use crate::clock::processor_seconds;
 use clap::ValueEnum;
-use proofmark_check::{Identity, Options, Traversal, check, memory};
+use proofmark_check::{Identity, Options, SearchStrategy, Traversal, check, memory};
 use proofmark_vocabulary::{Checkable, Plain};
 use serde::{Deserialize, Serialize};
 use stateright::Checker;
@@ -80,8 +80,11 @@ fn ours<M: Checkable>(model: M, subject: Subject, threads: usize) -> u64 {
         identity: if subject == Subject::Test { Identity::Equality } else { Identity::Fingerprints },
         memory: memory::safe_share(),
         fail_fast: is_test,
-        depth_first: subject == Subject::DepthFirst,
-        chooses_search: is_test,
+        strategy: match subject {
+            Subject::DepthFirst => SearchStrategy::DepthFirst,
+            _ if is_test => SearchStrategy::Both,
+            _ => SearchStrategy::BreadthFirst,
+        },
         is_test,
         is_optimised: IS_OPTIMISED,
         shares_memory: is_test,

@@ -7,6 +7,7 @@
 use super::depth_first::judge;
 use super::probes::Probes;
 use super::{Abandoned, Check};
+use crate::control::{Options, SearchStrategy};
 use crate::liveness::GraphClaim;
 use crate::results::{Cut, Outcome, Traversal};
 use crate::search::{ALL_TESTED, AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
@@ -30,14 +31,6 @@ enum Turns {
     Withdrawn(Option<Lead>),
 }
 
-/// The limits of the depth-first search, which depend on the speed of the build.
-#[derive(Clone, Copy)]
-struct Budget {
-    /// Number of states that it visits in a few seconds.
-    ordinary_states: u64,
-    skips_turns: bool,
-}
-
 /// The time that each search has had in its turns.
 #[derive(Default)]
 struct Spent {
@@ -52,7 +45,8 @@ impl Check<'_> {
         // The order decides which states a limit leaves out, and which of an orbit's representatives are counted.
         let is_limited = options.max_states.is_some() || options.max_depth.is_some() || options.timeout.is_some();
         let depends_on_order = is_limited || options.symmetry || self.any.hash_omits().is_some();
-        options.chooses_search && !options.depth_first && options.tolerated.is_empty() && !depends_on_order
+        let allows_both = matches!(options.strategy, SearchStrategy::Both | SearchStrategy::BothWithoutTurns);
+        allows_both && options.tolerated.is_empty() && !depends_on_order
     }
 
     /// Runs a breadth-first search that has this stepper, and lets a depth-first one join it if the model is large.
@@ -68,8 +62,7 @@ impl Check<'_> {
 
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
-        let budget = self.budget();
-        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, budget))? {
+        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, self.options))? {
             Turns::Won(winner) => Ok(winner),
             Turns::Violation(lead, owed) => {
                 *abandoned.borrow_mut() = Some(lead);
@@ -99,13 +92,6 @@ impl Check<'_> {
         }
         Ok(Winner::BreadthFirst(Some(Cut::FirstViolation)))
     }
-
-    fn budget(&self) -> Budget {
-        Budget {
-            ordinary_states: if self.options.is_optimised { 5_000_000 } else { 500_000 },
-            skips_turns: self.options.skips_turns,
-        }
-    }
 }
 
 /// Runs a depth-first search in turns with a breadth-first one, whose refinements have `witnessed` these steps.
@@ -114,11 +100,14 @@ fn take_turns(
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
-    budget: Budget,
+    options: &Options,
 ) -> Result<Turns, Failed> {
     let Some(handover) = breadth.hand_over() else { return Ok(Turns::Withdrawn(None)) };
     let mut depth = DepthFirst::continuing(stepper, handover)?;
 
+    // The depth-first search visits so many states in a few seconds.
+    let ordinary_states = if options.is_optimised { 5_000_000 } else { 500_000 };
+    let skips_turns = options.strategy == SearchStrategy::BothWithoutTurns;
     let mut spent = Spent::default();
     let mut probes = None;
     let cut = loop {
@@ -137,12 +126,12 @@ fn take_turns(
             Descent::Paused => {}
         }
         // The estimate needs some states, and a busy machine may have used up the first turn.
-        if budget.skips_turns || depth.distinct() < MIN_VISITED && spent.depth_first < MAX_TIME_ALONE {
+        if skips_turns || depth.distinct() < MIN_VISITED && spent.depth_first < MAX_TIME_ALONE {
             continue;
         }
 
         let share = probes.get_or_insert_with(|| Probes::new(breadth, depth.distinct())).visited_by(&depth);
-        let owed = spent.owed(time_ratio(depth.distinct(), share, budget.ordinary_states));
+        let owed = spent.owed(time_ratio(depth.distinct(), share, ordinary_states));
         // This search must not take the memory that the other needs to finish.
         if owed >= MIN_TURN && breadth.has_memory_to_spare() {
             let started = Instant::now();

@@ -29,16 +29,8 @@ pub struct Options {
     pub tolerated: Vec<String>,
     /// The way in which states are told apart.
     pub identity: Identity,
-    /// Whether the search is depth first. That is faster if states own memory on the heap, and with fingerprints needs
-    /// less memory. But it does not find [the depth](crate::Outcome::depth). A violation still gets a shortest
-    /// counterexample, from a breadth-first search. [`Outcome::traversal`](crate::Outcome::traversal) says which search
-    /// has the result.
-    pub depth_first: bool,
-    /// Whether a depth-first search may join the breadth-first one after a few states. The verdict is the same, but a
-    /// deep violation may get a longer counterexample. Tests set this, since they report no depth.
-    pub chooses_search: bool,
-    /// Whether that depth-first search runs alone until it ends, so that the machine's load does not change the work.
-    pub skips_turns: bool,
+    /// The searches that may run. [`Outcome::traversal`](crate::Outcome::traversal) says which one has the result.
+    pub strategy: SearchStrategy,
     /// Whether a test runs the search. With [`Options::fail_fast`], it then judges liveness on growing prefixes.
     pub is_test: bool,
     /// Whether the model was compiled with optimisation. That decides which models a depth-first search soon ends.
@@ -55,6 +47,22 @@ pub enum Engine {
     Native,
     /// Stateright's own breadth-first checker, as an oracle. It judges no liveness property.
     Stateright,
+}
+
+/// The searches of a check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SearchStrategy {
+    /// Searches only breadth first.
+    BreadthFirst,
+    /// Begins depth first. That is faster if states own memory on the heap, and with fingerprints needs less memory.
+    /// But it does not find [the depth](crate::Outcome::depth). A violation still gets a shortest counterexample, from
+    /// a breadth-first search.
+    DepthFirst,
+    /// Begins breadth first, and after a few states may take turns with a depth-first search. The verdict is the same,
+    /// but a deep violation may get a longer counterexample. Tests choose this, since they report no depth.
+    Both,
+    /// Like `Both`, but the depth-first search runs alone until it ends, so the machine's load does not change the work.
+    BothWithoutTurns,
 }
 
 /// The way in which a search tells states apart.
@@ -95,9 +103,7 @@ impl Default for Options {
             fail_fast: false,
             tolerated: Vec::new(),
             identity: Identity::Equality,
-            depth_first: false,
-            chooses_search: false,
-            skips_turns: false,
+            strategy: SearchStrategy::BreadthFirst,
             is_test: false,
             is_optimised: false,
             shares_memory: false,

@@ -12,7 +12,7 @@ use super::recheck::{Rechecked, recheck};
 use super::worker::Worker;
 use super::{Disk, Failure, Plan, Resources, Searched};
 use crate::collections::compact;
-use crate::control::Options;
+use crate::control::{Options, SearchStrategy};
 use crate::identity::collision_probability;
 use crate::model::{Order, Unsteady};
 use crate::paths::IndexPath;
@@ -102,7 +102,7 @@ impl<'a> Coordinator<'a> {
                 *count = all.get(*kind).copied().unwrap_or(*count);
             }
         }
-        let Options { fingerprint: width, depth_first, .. } = *search.options;
+        let Options { fingerprint: width, strategy, .. } = *search.options;
         let mut outcome = evaluation::outcome(search, cut, witnessed, &[], observed)?;
         outcome.elapsed += self.earlier.0;
         outcome.collision_probability = match self.comparison.compared {
@@ -110,7 +110,7 @@ impl<'a> Coordinator<'a> {
             _ => collision_probability(outcome.distinct, width),
         };
         outcome.comparison = self.comparison.clone();
-        if depth_first {
+        if strategy == SearchStrategy::DepthFirst {
             outcome.traversal = Traversal::BreadthFirstForScale;
         }
         Ok(outcome)

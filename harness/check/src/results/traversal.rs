@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 /// The search that has produced an outcome. All but the first follow from
-/// [`Options::depth_first`](crate::Options::depth_first).
+/// [`SearchStrategy::DepthFirst`](crate::SearchStrategy::DepthFirst).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]

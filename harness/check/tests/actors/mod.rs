@@ -2,23 +2,20 @@
 
 mod random;
 
-use crate::automatic::of_test;
 use crate::large::processes::Processes;
-use crate::{by_fingerprints, without_method};
-use proofmark_check::actors::{self, Actors, CheckableActor};
+use crate::models::script::{History, Input, Message, Scripts, UNORDERED, Wrapped, always, scripts, search_packed};
+use crate::{by_fingerprints, depth_first, of_test, steps};
+use proofmark_check::actors::{self, Actors};
 use proofmark_check::large::{Disk, Plan};
 use proofmark_check::{Compared, Cut, Finding, Fingerprint, Identity, Options, Outcome, Traversal, check, panics};
 use random::System;
-use stateright::Expectation;
-use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
-use std::borrow::Cow;
-use std::cmp::Ordering;
+use stateright::actor::{Id, LossyNetwork, Network};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 
 /// Returns what must not depend on how states are represented.
 fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", Outcome { state_bytes: 0, collision_probability: 0.0, ..without_method(outcome) })
+    crate::result(&Outcome { state_bytes: 0, ..outcome.clone() })
 }
 
 fn exact(options: &Options) -> Options {
@@ -59,11 +56,10 @@ fn so_they_have_depth_first() {
     for (system, options) in systems(120) {
         let model = Arc::new(system.model());
         let expected = check(&model, safety, &exact(&options), &()).unwrap();
-        let options = Options { depth_first: true, ..options };
         if expected.cut.is_some() {
             continue;
         }
-        let found = actors::check(&model, safety, &options, &()).unwrap();
+        let found = actors::check(&model, safety, &depth_first(options), &()).unwrap();
         let is_depth_first = found.traversal == Traversal::DepthFirst;
         let depth = if is_depth_first { 0 } else { expected.depth };
         assert_eq!(result(&found), result(&Outcome { depth, ..expected }), "{system:?}");
@@ -74,24 +70,18 @@ fn so_they_have_depth_first() {
 
 #[test]
 fn a_long_counterexample_is_shrunk_in_the_original_model() {
-    let greeters = alone((0..3).map(|_| Greeter(vec![1_u8, 2, 3])));
-    let model = greeters.property(Expectation::Always, "one waits", |_, state| state.actor_states[0].len() < 6);
-    let options = Options { max_states: Some(1_000), depth_first: true, ..Options::default() };
-    let found = actors::check(&Arc::new(model.into()), |_| true, &options, &()).unwrap();
-    assert_eq!(found.traversal, Traversal::DepthFirstCounterexample);
-    assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 7);
+    let model = always(greeters(vec![vec![1, 2, 3]; 3]), "one waits", |state| state.actor_states[0].received.len() < 6);
+    let found = search_packed(model, &depth_first(Options { max_states: Some(1_000), ..Options::default() }));
+    assert_eq!((steps(&found), found.traversal), (Some(6), Traversal::DepthFirstCounterexample));
 }
 
 #[test]
 fn a_test_finds_a_deep_bug_in_a_huge_system() {
-    let greeters = alone((0..3).map(|_| Greeter(vec![1_u8, 2, 3])));
-    let model = greeters.property(Expectation::Always, "one message waits", |_, state| {
-        state.actor_states.iter().map(|received| received.len()).sum::<usize>() < 18
+    let model = always(greeters(vec![vec![1, 2, 3]; 3]), "one message waits", |state| {
+        state.actor_states.iter().map(|local| local.received.len()).sum::<usize>() < 18
     });
-    let options = of_test(Options { fail_fast: true, ..Options::default() });
-    let found = actors::check(&Arc::new(model.into()), |_| true, &options, &()).unwrap();
-    assert_eq!(found.traversal, Traversal::DepthFirstCounterexample);
-    assert_eq!(found.properties[0].counterexample().unwrap().steps.len(), 19);
+    let found = search_packed(model, &of_test(Options { fail_fast: true, ..Options::default() }));
+    assert_eq!((steps(&found), found.traversal), (Some(18), Traversal::DepthFirstCounterexample));
 }
 
 #[test]
@@ -123,44 +113,28 @@ fn so_they_have_on_disk_on_several_processes_and_after_a_checkpoint() {
     }
 }
 
-/// An actor that greets all others with each of its messages, and keeps what it has received.
-struct Greeter<M>(Vec<M>);
-
-impl<M: Clone + std::fmt::Debug + Eq + std::hash::Hash> Actor for Greeter<M> {
-    type Msg = M;
-    type State = Vec<M>;
-    type Timer = ();
-    type Random = ();
-    type Storage = ();
-
-    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> Vec<M> {
-        for other in (0..3).map(Id::from).filter(|&other| other != id) {
-            for message in &self.0 {
-                out.send(other, message.clone());
-            }
+/// Returns an actor for each list of messages. It sends them to the others of three actors, and keeps what it receives.
+fn greeters(messages: Vec<Vec<u8>>) -> Scripts {
+    scripts(messages.len(), move |id, input, local, out| {
+        if let Input::Message(_, Message(number)) = input {
+            return local.to_mut().received.push(number);
         }
-        Vec::new()
-    }
-
-    fn on_msg(&self, _: Id, received: &mut Cow<Vec<M>>, _: Id, message: M, _: &mut Out<Self>) {
-        received.to_mut().push(message);
-    }
+        for other in (0..3).map(Id::from).filter(|&other| other != id) {
+            messages[usize::from(id)].iter().for_each(|&number| out.send(other, Message(number)));
+        }
+    })
 }
 
-fn alone<A: CheckableActor>(actors: impl IntoIterator<Item = A>) -> ActorModel<A> {
-    ActorModel::new((), ()).actors(actors).init_network(Network::new_unordered_nonduplicating([]))
-}
-
-fn compare<A: CheckableActor>(model: Actors<A>, options: &Options) -> Outcome {
+fn compare(model: Wrapped, options: &Options) -> Outcome {
     let model = Arc::new(model);
     let found = actors::check(&model, |_| true, options, &()).unwrap();
-    assert_eq!(result(&found), result(&check(&model, |_| true, &exact(options), &()).unwrap()));
+    assert_eq!(result(&found), result(&crate::search(&model, &exact(options))));
     found
 }
 
 #[test]
 fn symmetry_uses_the_representative() {
-    let model = || Actors::new(alone([0, 1, 2].map(|_| Greeter(vec![0_u8])))).symmetric();
+    let model = || Actors::new(greeters(vec![vec![0]; 3])).symmetric();
     let all = compare(model(), &Options::default()).distinct;
     let reduced = compare(model(), &Options { symmetry: true, ..Options::default() }).distinct;
     // There are 16 directed graphs with three nodes, and Stateright's representative keeps some of them twice.
@@ -170,102 +144,40 @@ fn symmetry_uses_the_representative() {
 
 #[test]
 fn messages_that_ord_calls_equal_have_one_order() {
-    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-    struct Unordered(u8);
-    impl Ord for Unordered {
-        fn cmp(&self, _: &Self) -> Ordering {
-            Ordering::Equal
-        }
-    }
-    impl PartialOrd for Unordered {
-        fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-            Some(self.cmp(other))
-        }
-    }
-    let model = alone([Greeter((0..5).map(Unordered).collect()), Greeter(Vec::new())])
-        .lossy_network(LossyNetwork::Yes)
-        .property(Expectation::Always, "short", |_, state| state.actor_states[1].len() < 3);
+    let model = greeters(vec![(UNORDERED..UNORDERED + 5).collect(), Vec::new()]).lossy_network(LossyNetwork::Yes);
+    let model = always(model, "short", |state| state.actor_states[1].received.len() < 3);
     let found = compare(model.into(), &Options { max_depth: Some(5), ..Options::default() });
     assert!(matches!(found.properties[0].finding, Finding::Violated(_)));
 }
 
 #[test]
 fn a_property_may_read_a_part_that_equality_omits() {
-    #[derive(Clone, Debug)]
-    struct Sent(u8);
-    impl PartialEq for Sent {
-        fn eq(&self, _: &Self) -> bool {
-            true
-        }
-    }
-    impl std::hash::Hash for Sent {
-        fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
-    }
-
     for (most, is_violated) in [(1, true), (2, false)] {
-        let model = ActorModel::new(most, Sent(0))
-            .actors([Greeter(vec![0_u8]), Greeter(vec![0])])
-            .init_network(Network::new_unordered_nonduplicating([]))
-            .record_msg_in(|_, Sent(count), _| Some(Sent(count + 1)))
-            .property(Expectation::Always, "few", |model, state| state.history.0 <= model.cfg);
-        let found = actors::check(&Arc::new(model.into()), |_| true, &Options::default(), &()).unwrap();
-        assert_eq!(found.properties[0].counterexample().is_some(), is_violated);
+        let model = greeters(vec![vec![0]; 2])
+            .record_msg_in(|_, history, _| Some(History { omitted: history.omitted + 1, ..History::default() }));
+        let model = always(model, "few", move |state| state.history.omitted <= most);
+        assert_eq!(steps(&search_packed(model, &Options::default())).is_some(), is_violated);
     }
 }
 
 #[test]
 fn histories_whose_hash_has_no_length_are_kept_apart() {
-    #[derive(Clone, Debug, PartialEq)]
-    struct Log(Vec<u8>);
-    impl std::hash::Hash for Log {
-        fn hash<H: std::hash::Hasher>(&self, hasher: &mut H) {
-            self.0.iter().for_each(|&entry| hasher.write_u8(entry));
-        }
-    }
-    // Each delivery changes only the history, since the actors echo for ever.
-    struct Echo;
-    impl Actor for Echo {
-        type Msg = ();
-        type State = ();
-        type Timer = ();
-        type Random = ();
-        type Storage = ();
-
-        fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) {
-            out.send(id, ());
-        }
-
-        fn on_msg(&self, id: Id, _: &mut Cow<()>, _: Id, (): (), out: &mut Out<Self>) {
-            out.send(id, ());
-        }
-    }
-    let model = ActorModel::new((), Log(Vec::new()))
-        .actor(Echo)
-        .record_msg_in(|(), log, _| (log.0.len() < 40).then(|| Log(vec![0; log.0.len() + 1])));
-    let found = actors::check(&Arc::new(model.into()), |_| true, &Options::default(), &()).unwrap();
-    assert_eq!(found.distinct, 41);
+    // Each delivery changes only the history, since the actor echoes for ever.
+    let model = scripts(1, |id, _, _, out| out.send(id, Message(0)))
+        .init_network(Network::new_unordered_duplicating([]))
+        .record_msg_in(|_, History { log, .. }, _| {
+            (log.len() < 40).then(|| History { log: vec![0; log.len() + 1], omitted: 0 })
+        });
+    assert_eq!(search_packed(model, &Options::default()).distinct, 41);
 }
 
 #[test]
 fn a_handler_that_is_not_deterministic_has_no_verdict() {
-    struct Counter(AtomicU8);
-    impl Actor for Counter {
-        type Msg = ();
-        type State = u8;
-        type Timer = ();
-        type Random = ();
-        type Storage = ();
-
-        fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
-            out.send(id, ());
-            0
-        }
-
-        fn on_msg(&self, _: Id, state: &mut Cow<u8>, _: Id, (): (), _: &mut Out<Self>) {
-            *state.to_mut() = self.0.fetch_add(1, Relaxed);
-        }
-    }
-    let model = Arc::new(Actors::new(alone([Counter(0.into())])));
-    let text = panics::catch(|| actors::check(&model, |_| true, &Options::default(), &())).unwrap_err();
+    let counter = AtomicU8::new(0);
+    let model = scripts(1, move |id, input, local, out| match input {
+        Input::Start => out.send(id, Message(0)),
+        _ => local.to_mut().number = counter.fetch_add(1, Relaxed),
+    });
+    let text = panics::catch(|| search_packed(model, &Options::default())).unwrap_err();
     assert!(text.contains("different results for the same state and action") && text.contains("action: "), "{text}");
 }

@@ -1,17 +1,16 @@
 //! Collisions in searches with a disk or several processes.
 
-use super::models::{Graph, Text};
-use super::{counts, result, searched, threads};
-use crate::large::processes::Processes;
-use proofmark_check::large::{Disk, Plan, Searched};
+use super::{counts, searched};
+use crate::large::{plan, processes::Processes};
+use crate::models::{Graph, Text};
+use crate::{result, threads};
+use proofmark_check::large::{Disk, Searched};
 use proofmark_check::{Compared, Cut, Finding, Options};
 use proofmark_vocabulary::Describe;
 use std::sync::Arc;
 
 fn with<D: Describe>(model: &Arc<D>, processes: usize, disk: Disk, options: &Options) -> Searched {
-    let mut plan = Plan::default();
-    (plan.disk, plan.buffers) = (disk, Some(1 << 22));
-    Processes(processes, None).search(model, (options, &plan), &()).unwrap()
+    Processes(processes, None).search(model, (options, &plan(disk, 1 << 22)), &()).unwrap()
 }
 
 pub(crate) fn spilled<D: Describe>(model: &Arc<D>, processes: usize) -> Searched {

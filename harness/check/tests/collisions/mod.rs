@@ -3,12 +3,11 @@
 mod grants;
 mod large;
 mod late_hash;
-pub(crate) mod models;
 mod tally;
-mod timers;
 
-use crate::without_method;
-use models::{Graph, Text};
+use crate::models::script::{Input, always, scripts};
+use crate::models::{Graph, Text};
+use crate::{by_fingerprints, depth_first, erased, result, search, steps, threads};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_check::state_space::{Space, Walk};
@@ -16,72 +15,61 @@ use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Iden
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
 use proptest::prelude::*;
+use stateright::actor::model_timeout;
 use std::collections::HashSet;
 use std::sync::Arc;
 
 /// Searches with all states, or else by fingerprints.
 fn searched<D: Describe>(model: &Arc<D>, options: Options, is_exact: bool) -> Outcome {
-    let identity = if is_exact { Identity::Exact } else { Identity::Fingerprints };
-    check(model, |_| true, &Options { identity, ..options }, &()).unwrap()
+    search(model, &if is_exact { Options { identity: Identity::Exact, ..options } } else { by_fingerprints(options) })
 }
 
-fn by_default<D: Describe>(model: D) -> Outcome {
-    check(&Arc::new(model), |_| true, &Options::default(), &()).unwrap()
+fn by_default(graph: Graph) -> Outcome {
+    search(&Arc::new(graph), &Options::default())
 }
 
-fn by_sample<D: Describe>(model: D) -> Outcome {
-    searched(&Arc::new(model), Options::default(), false)
-}
-
-fn threads(threads: usize) -> Options {
-    Options { threads, ..Options::default() }
+fn by_sample(graph: Graph) -> Outcome {
+    searched(&Arc::new(graph), Options::default(), false)
 }
 
 /// Returns the number of states, and the number of steps to the violation of the first property.
 fn counts(outcome: &Outcome) -> (u64, Option<usize>) {
     assert_eq!(outcome.cut, None);
-    (outcome.distinct, outcome.properties[0].counterexample().map(|found| found.steps.len() - 1))
-}
-
-/// Returns all of an outcome that must not depend on the hash.
-fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", Outcome { collision_probability: 0.0, ..without_method(outcome) })
+    (outcome.distinct, steps(outcome))
 }
 
 /// Checks a model with each engine that gives a verdict, and counts its states with the others.
-fn is_violated_in_every_engine<D: Describe>(model: D, states: u64, steps: usize) -> Comparison {
-    let model = Arc::new(model);
+fn is_violated_in_every_engine(model: &Arc<AnyModel>, states: u64, steps: usize) -> Comparison {
     for engine in [Engine::Native, Engine::Stateright] {
         for (count, exact) in [(1, false), (3, false), (1, true)] {
-            let outcome = searched(&model, Options { engine, ..threads(count) }, exact);
+            let outcome = searched(model, Options { engine, ..threads(count) }, exact);
             assert_eq!(counts(&outcome), (states, Some(steps)), "{engine:?}");
             assert_eq!((outcome.comparison.compared, outcome.collision_probability), (Compared::All, 0.0));
             assert!(outcome.comparison.collision.is_some());
         }
     }
     for count in [1, 3] {
-        let outcome = crate::depth_first::search(&model, threads(count));
+        let outcome = search(model, &depth_first(threads(count)));
         assert_eq!(counts(&outcome), (states, Some(steps)), "depth first");
         assert!(outcome.comparison.compared == Compared::All && outcome.comparison.collision.is_some());
     }
     for processes in [1, 2, 5] {
-        let searched = large::spilled(&model, processes);
+        let searched = large::spilled(model, processes);
         assert_eq!(counts(&searched.outcome), (states, Some(steps)), "{processes} processes");
         assert_eq!(searched.outcome.comparison.compared, Compared::All);
     }
-    let any = AnyModel::new(Arc::clone(&model));
-    let simulated = simulate(&any, &|_| true, &threads(2), &Walks::default(), &()).unwrap();
+    let simulated = simulate(model, &|_| true, &threads(2), &Walks::default(), &()).unwrap();
     assert_eq!(simulated.outcome.distinct, states);
 
-    let mut space = Space::of(Arc::clone(&model));
+    let mut space = Space::of(Arc::clone(model));
     assert_eq!(space.look_around(100), (states as usize, true));
     assert!((0..space.met()).all(|id| space.find(space.fingerprint(id)) == Some(id)));
-    searched(&model, threads(1), false).comparison
+    searched(model, threads(1), false).comparison
 }
 
 #[test]
 fn sets_that_hash_no_length_are_kept_apart() {
-    let comparison = is_violated_in_every_engine(Plain(grants::Grants), 3, 1);
+    let comparison = is_violated_in_every_engine(&erased(Plain(grants::Grants)), 3, 1);
     assert_eq!(
         comparison.lines(),
         [
@@ -95,14 +83,24 @@ fn sets_that_hash_no_length_are_kept_apart() {
     );
 }
 
+/// Two workers each wait for a timer. Worker 1 must not start while worker 0 still waits, but nothing prevents it.
 #[test]
 fn timers_of_different_actors_are_kept_apart() {
-    is_violated_in_every_engine(Plain(timers::model()), 4, 1);
+    let workers = scripts(2, |_, input, _, out| {
+        if let Input::Start = input {
+            out.set_timer(None, model_timeout());
+        }
+    });
+    let model = always(workers, "worker 0 starts first", |state| {
+        let waits = |worker: usize| state.timers_set[worker].iter().next().is_some();
+        waits(1) || !waits(0)
+    });
+    is_violated_in_every_engine(&erased(Plain(model)), 4, 1);
 }
 
 #[test]
 fn a_field_that_the_hash_omits_counts() {
-    let comparison = is_violated_in_every_engine(Plain(tally::Tally), 4, 3);
+    let comparison = is_violated_in_every_engine(&erased(Plain(tally::Tally)), 4, 3);
     assert_eq!(comparison.collision.unwrap().differences, ["votes['a']"]);
 }
 
@@ -154,20 +152,10 @@ fn a_collision_outside_the_sample_gives_no_false_lasso() {
     assert!(matches!(outcome.properties[1].finding, Finding::Holds) && outcome.comparison.collision.is_some());
 }
 
-/// Returns a binary tree whose 131,072 leaves lead to the two numbers after them.
-fn funnel() -> Graph {
-    const END: u64 = (1 << 18) - 1;
-    Graph::new(|at| match at {
-        END.. => Vec::new(),
-        _ if 2 * at + 1 >= END => vec![END + at % 2],
-        _ => vec![2 * at + 1, 2 * at + 2],
-    })
-}
-
 #[test]
 fn a_wide_level_with_few_collisions_has_a_sample() {
     // Of the leaves, one in fifty has the hash of its sibling.
-    let graph = Arc::new(funnel().hashing(|at| if at > 1 << 17 && at % 50 == 0 { at - 1 } else { at }));
+    let graph = Arc::new(Graph::funnel().hashing(|at| if at > 1 << 17 && at % 50 == 0 { at - 1 } else { at }));
     let found = [1, 4].map(|count| searched(&graph, threads(count), false));
     assert_eq!(counts(&found[0]), ((1 << 18) + 1, None));
     assert_eq!(found[0].comparison, found[1].comparison);
@@ -175,7 +163,7 @@ fn a_wide_level_with_few_collisions_has_a_sample() {
 
 #[test]
 fn a_narrow_level_after_a_wide_one_has_a_sample() {
-    let outcome = by_sample(Graph { bad: 1 << 18, ..funnel().hashing(|at| at.min((1 << 18) - 1)) });
+    let outcome = by_sample(Graph { bad: 1 << 18, ..Graph::funnel().hashing(|at| at.min((1 << 18) - 1)) });
     assert_eq!(counts(&outcome), ((1 << 18) + 1, Some(18)));
 }
 
@@ -248,7 +236,7 @@ fn too_many_states_that_only_equality_tells_apart_make_the_search_incomplete() {
 
 #[test]
 fn a_model_may_declare_that_its_hash_omits_variables() {
-    let model = Arc::new(Adapted::new(tally::Tally).hash_omits("the votes"));
+    let model = erased(Adapted::new(tally::Tally).hash_omits("the votes"));
     for engine in [Engine::Native, Engine::Stateright] {
         let options = Options { engine, ..Options::default() };
         let outcome = searched(&model, options.clone(), false);
@@ -288,9 +276,7 @@ fn states_with_a_nan_are_compared_by_their_text() {
 /// The first state of a hash gets its plain fingerprint, so the order of the walk decides on the names.
 #[test]
 fn a_state_has_the_same_aliases_in_any_order_of_a_walk() {
-    let graph = Arc::new(
-        Graph::new(|at| if at < 3 { vec![2 * at + 1, 2 * at + 2] } else { Vec::new() }).hashing(|at| at.min(3)),
-    );
+    let graph = erased(Graph::tree(7).hashing(|at| at.min(3)));
     let walks = [[1, 2], [2, 1]].map(|order| {
         let mut space = Space::of(Arc::clone(&graph));
         for id in [0].into_iter().chain(order) {

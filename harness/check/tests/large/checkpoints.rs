@@ -1,8 +1,10 @@
 //! A search continues from any checkpoint with the same result, and refuses those that do not fit.
 
-use super::models::Maze;
+use super::maze::Maze;
 use super::processes::Processes;
-use super::{in_memory, plan, result, when};
+use super::{in_memory, plan};
+use crate::models::Graph;
+use crate::{result, when};
 use proofmark_check::large::{Disk, Failure, Plan, Searched};
 use proofmark_check::{Cut, Fingerprint, Options};
 use std::fs;
@@ -17,7 +19,7 @@ fn eager(disk: Disk) -> Plan {
     plan
 }
 
-fn resume(model: &Arc<Maze>, options: &Options, directory: &Path, processes: usize) -> Result<Searched, String> {
+fn resume(model: &Arc<Graph>, options: &Options, directory: &Path, processes: usize) -> Result<Searched, String> {
     Processes(processes, None).search(model, (options, &plan(Disk::Resume(directory.to_owned()), 100_000)), &())
 }
 
@@ -37,11 +39,12 @@ fn copy(from: &Path) -> tempfile::TempDir {
 }
 
 /// Returns a checkpoint from the middle of a search.
-fn half_way(model: &Arc<Maze>, options: &Options) -> tempfile::TempDir {
+fn half_way(model: &Arc<Graph>, options: &Options) -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
     let start = plan(Disk::Checkpoint(directory.path().to_owned()), 60_000);
-    let stopped =
-        Processes(1, None).search(model, (options, &start), &when(|now| now.distinct > model.size / 2)).unwrap();
+    let stopped = Processes(1, None)
+        .search(model, (options, &start), &when(|now| now.distinct > model.last.div_ceil(2)))
+        .unwrap();
     assert_eq!((stopped.outcome.cut, stopped.saved_states), (Some(Cut::Interrupted), Some(stopped.outcome.distinct)));
     directory
 }
@@ -49,7 +52,7 @@ fn half_way(model: &Arc<Maze>, options: &Options) -> tempfile::TempDir {
 /// A copy of the directory is what a kill leaves behind.
 #[test]
 fn a_kill_after_any_round_changes_nothing() {
-    let model = Arc::new(Maze::new(6_000));
+    let model = Maze::new(6_000).graph();
     for fingerprint in [Fingerprint::Bits64, Fingerprint::Bits128] {
         let (options, directory) = (Options { fingerprint, ..Options::default() }, tempfile::tempdir().unwrap());
         let expected = result(&in_memory(&model, &options));
@@ -60,7 +63,8 @@ fn a_kill_after_any_round_changes_nothing() {
         });
         let plan = eager(Disk::Checkpoint(directory.path().to_owned()));
         assert_eq!(result(&Processes(2, None).search(&model, (&options, &plan), &watch).unwrap().outcome), expected);
-        let mut copies = std::mem::take(&mut *copies.lock().unwrap());
+        drop(watch);
+        let mut copies = copies.into_inner().unwrap();
         assert!(copies.len() > 20);
         copies.push(directory);
         let mut last = 0;
@@ -78,7 +82,7 @@ fn a_kill_after_any_round_changes_nothing() {
 
 #[test]
 fn a_search_continues_after_losing_a_process_again_and_again() {
-    let (model, options, directory) = (Arc::new(Maze::new(20_000)), Options::default(), tempfile::tempdir().unwrap());
+    let (model, options, directory) = (Maze::new(20_000).graph(), Options::default(), tempfile::tempdir().unwrap());
     // Each run dies one exchange later, so that every kind of exchange is the last one of some run.
     for (life, processes) in (20..200).zip([2, 4, 3].into_iter().cycle()) {
         let plan = eager(Disk::resume_or_start(directory.path().to_owned()));
@@ -96,7 +100,7 @@ fn a_search_continues_after_losing_a_process_again_and_again() {
 
 #[test]
 fn a_search_continues_beyond_its_limits() {
-    let model = Arc::new(Maze { initial: 40, ..Maze::new(6_000) });
+    let model = Maze { initial: 40, ..Maze::new(6_000) }.graph();
     let expected = result(&in_memory(&model, &Options::default()));
     for limited in [
         Options { max_depth: Some(4), ..Options::default() },
@@ -117,7 +121,7 @@ fn a_search_continues_beyond_its_limits() {
 
 #[test]
 fn a_checkpoint_of_another_search_is_refused_and_kept() {
-    let (model, options) = (Arc::new(Maze::new(6_000)), Options::default());
+    let (model, options) = (Maze::new(6_000).graph(), Options::default());
     let directory = half_way(&model, &options);
     let path = directory.path().to_owned();
     let refusal = |options: &Options, plan: Plan| Processes(1, None).search(&model, (options, &plan), &()).unwrap_err();
@@ -143,7 +147,7 @@ fn a_checkpoint_of_another_search_is_refused_and_kept() {
 
 #[test]
 fn any_damage_to_a_checkpoint_is_refused() {
-    let (model, options) = (Arc::new(Maze::new(6_000)), Options::default());
+    let (model, options) = (Maze::new(6_000).graph(), Options::default());
     let (directory, mut random) = (half_way(&model, &options), fastrand::Rng::with_seed(26));
     for file in files(directory.path()).iter().filter(|file| !file.ends_with("lock")) {
         let sound = fs::read(file).unwrap();
@@ -167,7 +171,7 @@ fn any_damage_to_a_checkpoint_is_refused() {
 
 #[test]
 fn two_searches_cannot_share_a_directory() {
-    let (model, options, directory) = (Arc::new(Maze::new(100)), Options::default(), tempfile::tempdir().unwrap());
+    let (model, options, directory) = (Maze::new(100).graph(), Options::default(), tempfile::tempdir().unwrap());
     let second = std::sync::OnceLock::new();
     let watch = when(|_| second.get_or_init(|| resume(&model, &options, directory.path(), 1)).is_err());
     Processes(1, None)

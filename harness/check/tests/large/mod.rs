@@ -1,48 +1,24 @@
 //! The search with a disk or several processes finds exactly what the search in memory finds.
 
 mod checkpoints;
-mod models;
+mod maze;
 pub(crate) mod processes;
 
-use models::{Forgetful, Grid, Maze, Swapping};
+use crate::models::Graph;
+use crate::{result, search as in_memory, when};
+use maze::Maze;
 use processes::Processes;
 use proofmark_check::large::{Disk, Failure, Plan};
-use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, Progress, Watch, check, panics};
-use proofmark_vocabulary::{Describe, Plain};
+use proofmark_check::{Cut, Finding, Fingerprint, Options, Outcome, panics};
 use proptest::prelude::*;
 use std::mem::discriminant;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-fn plan(disk: Disk, buffers: u64) -> Plan {
+pub(crate) fn plan(disk: Disk, buffers: u64) -> Plan {
     let mut plan = Plan::default();
     (plan.disk, plan.buffers) = (disk, Some(buffers));
     plan
-}
-
-/// Returns an outcome as text, without its duration and its method.
-fn result(outcome: &Outcome) -> String {
-    format!("{:#?}", Outcome { collision_probability: 0.0, ..crate::without_method(outcome) })
-}
-
-fn in_memory<D: Describe>(model: &Arc<D>, options: &Options) -> Outcome {
-    check(model, |_| true, options, &()).unwrap()
-}
-
-/// Calls a function with the progress of a search, and stops the search once it returns true.
-struct When<F>(F, std::sync::atomic::AtomicBool);
-
-fn when<F: Fn(&Progress) -> bool + Sync>(stops: F) -> When<F> {
-    When(stops, false.into())
-}
-
-impl<F: Fn(&Progress) -> bool + Sync> Watch for When<F> {
-    fn progress(&self, progress: &Progress) {
-        self.1.fetch_or(self.0(progress), std::sync::atomic::Ordering::Relaxed);
-    }
-
-    fn interrupted(&self) -> bool {
-        self.1.load(std::sync::atomic::Ordering::Relaxed)
-    }
 }
 
 fn mazes() -> impl Strategy<Value = Maze> {
@@ -79,7 +55,7 @@ proptest! {
         buffers in prop_oneof![1..30_000_u64, 30_000..400_000_u64, Just(1 << 30)],
         processes in prop::sample::select(vec![1, 1, 2, 3, 4, 16]),
     ) {
-        let (model, directory) = (Arc::new(maze), tempfile::tempdir().unwrap());
+        let (model, directory) = (maze.graph(), tempfile::tempdir().unwrap());
         let disk = if buffers == 1 << 30 { Disk::Unused } else { Disk::Spill(directory.path().to_owned()) };
         let searched = Processes(processes, None).search(&model, (&options, &plan(disk, buffers)), &());
         let mut found = searched.unwrap().outcome;
@@ -107,8 +83,8 @@ proptest! {
             // What a cut search finds depends on the order.
             outcome.cut.is_none().then_some((outcome.distinct, outcome.generated, outcome.depth, findings))
         };
-        let expected = verdicts(&in_memory(&Arc::new(maze), &options));
-        let model = Arc::new(Maze { shuffles: true, ..maze });
+        let expected = verdicts(&in_memory(&maze.graph(), &options));
+        let model = Maze { shuffles: true, ..maze }.graph();
         let large = Processes(processes, None).search(&model, (&options, &Plan::default()), &()).unwrap();
         prop_assert_eq!(&verdicts(&large.outcome), &expected);
         prop_assert_eq!(&verdicts(&in_memory(&model, &options)), &expected);
@@ -117,7 +93,7 @@ proptest! {
 
 #[test]
 fn the_disk_is_used_only_when_memory_is_short_and_traffic_is_small() {
-    let (model, directory) = (Arc::new(Maze::new(300_000)), tempfile::tempdir().unwrap());
+    let (model, directory) = (Maze::new(300_000).graph(), tempfile::tempdir().unwrap());
     let (options, disk) = (Options::default(), Disk::Spill(directory.path().to_owned()));
     let expected = in_memory(&model, &options);
     assert!(expected.properties.iter().filter(|property| property.counterexample().is_some()).count() >= 2);
@@ -136,9 +112,11 @@ fn the_disk_is_used_only_when_memory_is_short_and_traffic_is_small() {
     assert!(roomy.network_bytes < 5 * expected.generated + 14 * expected.distinct, "{roomy:?}");
 }
 
+/// The paths to the states of a level share little.
 #[test]
 fn long_paths_lead_to_the_same_counterexample() {
-    let (model, directory) = (Arc::new(Grid::plain(400)), tempfile::tempdir().unwrap());
+    let model = Arc::new(Graph { bad: 393 * 400 + 397, ..Graph::square(400) });
+    let directory = tempfile::tempdir().unwrap();
     let plan = plan(Disk::Spill(directory.path().to_owned()), 300_000);
     let expected = result(&in_memory(&model, &Options::default()));
     for processes in [1, 3] {
@@ -149,7 +127,7 @@ fn long_paths_lead_to_the_same_counterexample() {
 
 #[test]
 fn actions_in_changing_order_are_sorted() {
-    let (model, options) = (Arc::new(Maze { shuffles: true, ..Maze::new(5_000) }), Options::default());
+    let (model, options) = (Maze { shuffles: true, ..Maze::new(5_000) }.graph(), Options::default());
     let directory = tempfile::tempdir().unwrap();
     let start = plan(Disk::Checkpoint(directory.path().to_owned()), 50_000);
     let stopped = Processes(2, None).search(&model, (&options, &start), &when(|now| now.distinct > 2_000)).unwrap();
@@ -159,16 +137,23 @@ fn actions_in_changing_order_are_sorted() {
     assert_eq!(result(&found.outcome), result(&in_memory(&model, &options)));
 }
 
+/// One initial state violates the property, and the other is beyond the boundary. They swap on each call.
 #[test]
 fn initial_states_in_changing_order_are_sorted() {
-    let (model, options) = (Arc::new(Plain(Swapping::default())), Options::default());
+    let is_swapped = AtomicBool::new(false);
+    let initial = Box::new(move || if is_swapped.fetch_not(Relaxed) { vec![1, 0] } else { vec![0, 1] });
+    let model = Arc::new(Graph { initial, last: 0, bad: 0, ..Graph::new(|_| Vec::new()) });
+    let options = Options::default();
     let found = Processes(1, None).search(&model, (&options, &Plan::default()), &()).unwrap();
     assert!(found.outcome.properties[0].counterexample().is_some(), "{:?}", found.outcome);
 }
 
+/// The only step leads to 1 the first time that it is taken, and to 2 afterwards.
 #[test]
 fn a_state_that_is_not_found_again_is_no_verdict_even_after_a_checkpoint() {
-    let (model, options) = (Arc::new(Plain(Forgetful::default())), Options::default());
+    let was_taken = AtomicBool::new(false);
+    let step = move |at, _| (at == 0).then(|| 1 + u64::from(was_taken.swap(true, Relaxed)));
+    let (model, options) = (Arc::new(Graph::new(|_| vec![0]).stepping(step)), Options::default());
     let directory = tempfile::tempdir().unwrap();
     for disk in [Disk::Checkpoint, Disk::Resume] {
         let plan = plan(disk(directory.path().to_owned()), 50_000);
@@ -181,7 +166,7 @@ fn a_state_that_is_not_found_again_is_no_verdict_even_after_a_checkpoint() {
 fn a_panic_in_any_process_has_the_same_steps() {
     let options = Options::default();
     for seed in 0..6 {
-        let model = Arc::new(Maze { seed, panics: true, rarity: 3_000, ..Maze::new(30_000) });
+        let model = Maze { seed, panics: true, rarity: 3_000, ..Maze::new(30_000) }.graph();
         let expected = panics::catch(|| in_memory(&model, &options)).unwrap_err();
         let found = panics::catch(|| Processes(4, None).search(&model, (&options, &Plan::default()), &()));
         assert!(expected.contains("take "), "{expected}");
@@ -192,14 +177,14 @@ fn a_panic_in_any_process_has_the_same_steps() {
 #[test]
 fn without_a_disk_full_tables_end_the_search() {
     let options = (&Options::default(), &plan(Disk::Unused, 50_000));
-    let found = Processes(2, None).search(&Arc::new(Maze::new(50_000)), options, &()).unwrap();
+    let found = Processes(2, None).search(&Maze::new(50_000).graph(), options, &()).unwrap();
     assert_eq!(found.outcome.cut, Some(Cut::Memory(50_000)));
     assert!(matches!(found.outcome.properties[0].finding, Finding::Unknown));
 }
 
 #[test]
 fn a_disk_that_fails_ends_the_search_and_keeps_its_violations() {
-    let (model, directory) = (Arc::new(Maze { rarity: 200, ..Maze::new(50_000) }), tempfile::tempdir().unwrap());
+    let (model, directory) = (Maze { rarity: 200, ..Maze::new(50_000) }.graph(), tempfile::tempdir().unwrap());
     let options = (&Options::default(), &plan(Disk::Spill(directory.path().to_owned()), 50_000));
     let remove = when(|now| {
         let _ = (now.distinct > 10_000).then(|| std::fs::remove_dir(directory.path()));

@@ -4,9 +4,11 @@ mod random;
 mod timer_with_id;
 
 use crate::large::processes::Processes;
+use crate::models::script::search_packed;
+use crate::{erased, steps};
 use proofmark_check::actors::{self, Actors};
 use proofmark_check::large::Plan;
-use proofmark_check::{Options, Outcome, check};
+use proofmark_check::{Options, Outcome};
 use proofmark_vocabulary::Adapted;
 use random::{Flaw, System};
 use std::sync::Arc;
@@ -18,11 +20,10 @@ fn options(symmetry: bool) -> Options {
 #[test]
 fn an_id_in_a_timer_is_noticed() {
     let model = Arc::new(Actors::new(timer_with_id::model()).symmetric());
-    let plain = Arc::new(Adapted::new(timer_with_id::model()).symmetric());
+    let plain = erased(Adapted::new(timer_with_id::model()).symmetric());
     let reduced = options(true);
-    for searched in [actors::check(&model, |_| true, &reduced, &()), check(&plain, |_| true, &reduced, &())] {
-        let outcome = searched.unwrap();
-        assert_eq!(outcome.properties[0].counterexample().unwrap().steps.len(), 3);
+    for outcome in [actors::check(&model, |_| true, &reduced, &()).unwrap(), crate::search(&plain, &reduced)] {
+        assert_eq!(steps(&outcome), Some(2));
         let asymmetry = outcome.comparison.asymmetry.unwrap();
         assert_eq!(asymmetry.difference, "`the holder is watched` is true in only one of them");
         assert_ne!(asymmetry.states[0], asymmetry.states[1]);
@@ -32,17 +33,13 @@ fn an_id_in_a_timer_is_noticed() {
     assert!(large.err().unwrap().starts_with("the model is not symmetric"));
 }
 
-fn search(system: System, symmetry: bool) -> Outcome {
-    actors::check(&Arc::new(system.model()), |_| true, &options(symmetry), &()).unwrap()
-}
-
 #[test]
 fn random_systems_lose_no_violation_and_raise_no_false_alarm() {
     let seeds = if proofmark_test_support::is_deep() { 1_000 } else { 60 };
     let (mut saved, mut reduced) = (0, 0);
     for (seed, flaw) in (0..seeds).flat_map(|seed| Flaw::ALL.map(|flaw| (seed, flaw))) {
         let system = System { seed, flaw };
-        let (all, outcome) = (search(system, false), search(system, true));
+        let [all, outcome] = [false, true].map(|symmetry| search_packed(system.model(), &options(symmetry)));
         let is_violated = |outcome: &Outcome| outcome.properties[0].counterexample().is_some();
         assert!(all.cut.is_some() || is_violated(&all) == is_violated(&outcome), "{system:?}");
         if matches!(flaw, Flaw::None | Flaw::Roles) {

@@ -1,8 +1,7 @@
 //! Random systems of three actors. Their states name no actor, so Stateright's representative leaves ties unsorted.
 
-use proofmark_check::actors::Actors;
-use stateright::Expectation;
-use stateright::actor::{Actor, ActorModel, ActorModelState, Id, Network, Out};
+use crate::models::script::{Input, Local, Message, Script, State, Wrapped, always, scripts};
+use stateright::actor::{Id, Out};
 use std::borrow::Cow;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -28,16 +27,30 @@ impl Flaw {
 }
 
 impl System {
-    pub(super) fn model(self) -> Actors<Self, Self> {
-        let model = ActorModel::new(self, ())
-            .actors([self; 3])
-            .init_network(Network::new_unordered_nonduplicating([]))
-            .property(Expectation::Always, "safe", |model, state| model.cfg.is_safe(state));
-        Actors::new(model).symmetric()
+    pub(super) fn model(self) -> Wrapped {
+        let model = scripts(3, move |id, input, local, out| self.handle(id, input, local, out));
+        Wrapped::new(always(model, "safe", move |state| self.is_safe(state))).symmetric()
     }
 
-    fn is_safe(self, state: &ActorModelState<Self>) -> bool {
-        let mut locals: Vec<_> = state.actor_states.iter().map(|local| **local % OTHER_ROLE).collect();
+    fn handle(self, id: Id, input: Input, local: &mut Cow<Local>, out: &mut Out<Script>) {
+        let role = if self.flaw == Flaw::Roles && id == Id::from(0) { OTHER_ROLE } else { 0 };
+        let Input::Message(from, Message(message)) = input else {
+            (0..3).map(Id::from).filter(|&other| other != id).for_each(|other| out.send(other, Message(0)));
+            local.to_mut().number = role;
+            return;
+        };
+
+        let differs =
+            self.flaw == Flaw::Handler && id == Id::from(2) && self.draw((local.number, message, "differs"), 4) == 0;
+        let input = (local.number, message, role, differs);
+        local.to_mut().number = role + self.draw(input, 5);
+        if message == 0 && self.draw((input, "answers"), 3) == 0 {
+            out.send(from, Message(1));
+        }
+    }
+
+    fn is_safe(self, state: &State) -> bool {
+        let mut locals: Vec<_> = state.actor_states.iter().map(|local| local.number % OTHER_ROLE).collect();
         let named = (self.flaw == Flaw::Property).then_some(locals[2]);
         locals.sort_unstable();
         self.draw((locals, named), 25) > 0
@@ -47,32 +60,6 @@ impl System {
         let mut hasher = DefaultHasher::new();
         (self.seed, input).hash(&mut hasher);
         (hasher.finish() % u64::from(bound)) as u8
-    }
-}
-
-impl Actor for System {
-    type Msg = u8;
-    type State = u8;
-    type Timer = ();
-    type Random = ();
-    type Storage = ();
-
-    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
-        for other in (0..3).map(Id::from).filter(|&other| other != id) {
-            out.send(other, 0);
-        }
-        if self.flaw == Flaw::Roles && id == Id::from(0) { OTHER_ROLE } else { 0 }
-    }
-
-    fn on_msg(&self, id: Id, state: &mut Cow<u8>, from: Id, message: u8, out: &mut Out<Self>) {
-        let role = if self.flaw == Flaw::Roles && id == Id::from(0) { OTHER_ROLE } else { 0 };
-        let differs =
-            self.flaw == Flaw::Handler && id == Id::from(2) && self.draw((**state, message, "differs"), 4) == 0;
-        let input = (**state, message, role, differs);
-        *state.to_mut() = role + self.draw(input, 5);
-        if message == 0 && self.draw((input, "answers"), 3) == 0 {
-            out.send(from, 1);
-        }
     }
 }
 

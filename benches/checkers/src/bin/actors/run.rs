@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_check::{Identity, Options, Outcome, check, memory};
+use proofmark_check::{Identity, Options, Outcome, SearchStrategy, check, memory};
 use proofmark_vocabulary::Plain;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{ActorModel, Id};
@@ -81,7 +81,11 @@ impl Job {
             threads: self.threads,
             identity: Identity::Fingerprints,
             max_depth,
-            depth_first: self.subject == Subject::DepthFirst,
+            strategy: if self.subject == Subject::DepthFirst {
+                SearchStrategy::DepthFirst
+            } else {
+                SearchStrategy::BreadthFirst
+            },
             ..Options::default()
         };
         let states = |checked: Result<Outcome, String>| checked.expect("the options fit").distinct;
