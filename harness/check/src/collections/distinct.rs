@@ -1,6 +1,6 @@
 //! Equality of states, and a set that keeps the order of insertion.
 
-mod firsts;
+pub(crate) mod firsts;
 pub(crate) mod index;
 
 use crate::display::state_text::digest;

@@ -1,6 +1,7 @@
 //! Results of a search.
 
 use super::{Comparison, Traversal, Undecided};
+use crate::model::AnyModel;
 use proofmark_vocabulary::{Describe, Value};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -143,6 +144,17 @@ pub struct ActionCoverage {
     pub distinct: Option<u64>,
     /// Whether the model says that its constants switch this kind off.
     pub switched_off: bool,
+}
+
+impl ActionCoverage {
+    /// Returns the coverage of each kind of a model, given its steps and those that led to a new state.
+    pub(crate) fn of(model: &AnyModel, counts: impl Iterator<Item = (u64, Option<u64>)>) -> Vec<Self> {
+        let off = model.switched_off();
+        let kinds = model.action_kinds().iter().zip(counts);
+        kinds
+            .map(|(&name, (generated, distinct))| Self { name, generated, distinct, switched_off: off.contains(&name) })
+            .collect()
+    }
 }
 
 impl PropertyOutcome {

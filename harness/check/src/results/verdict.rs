@@ -12,6 +12,8 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// The verdict on one model at one bound. A violation beats *incomplete*, which beats *vacuous*.
+///
+/// Reports have exactly these four values, so this is not [`proofmark_base`]'s verdict, which covers every check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {

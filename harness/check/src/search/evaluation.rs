@@ -10,7 +10,7 @@ use super::state::SearchState;
 use crate::control::Details;
 use crate::identity::collision_probability;
 use crate::liveness::{Coverage, Form, Graph, GraphClaim, Stopped, counterexample, needs_probe, probe_beyond_boundary};
-use crate::model::{DEADLOCK, Evidence};
+use crate::model::Evidence;
 use crate::paths::{Path, Question};
 use crate::results::{ActionCoverage, Compared, Comparison, Cut, Finding, Outcome, PropertyOutcome, Undecided};
 use crate::runtime::memory;
@@ -52,14 +52,7 @@ pub(crate) fn outcome(
             cut = after_judging(cut, stopped);
         }
     }
-    let switched_off = search.any.switched_off();
-    let kinds = search.any.action_kinds().iter().zip(search.coverage());
-    let actions = kinds.map(|(&name, (generated, distinct))| ActionCoverage {
-        name,
-        generated,
-        distinct: Some(distinct),
-        switched_off: switched_off.contains(&name),
-    });
+    let counts = search.coverage().map(|(generated, distinct)| (generated, Some(distinct)));
     Ok(Outcome {
         cut,
         generated: search.tally.generated,
@@ -73,7 +66,7 @@ pub(crate) fn outcome(
             _ => collision_probability(search.distinct, search.options.fingerprint),
         },
         properties,
-        actions: actions.collect(),
+        actions: ActionCoverage::of(search.any, counts),
         comparison: Comparison { compared, ..Comparison::default() },
         undecided,
         ..Outcome::default()
@@ -162,10 +155,14 @@ fn safety(
             path.verified_counterexample(model, claims, claim, None, explanation.clone())
         })
     };
-    let of_list = claims.list.iter().enumerate().map(|(at, claim)| {
+    let outcome = |at| {
         let is_can = claims.is_can(at);
+        let is_of_behaviours = claims
+            .list
+            .get(at)
+            .is_some_and(|claim| claim.formula.needs_graph() || matches!(claim.formula, Formula::Run(..)));
         let finding = match search.findings.get(at) {
-            _ if claim.formula.needs_graph() || matches!(claim.formula, Formula::Run(..)) => Finding::Unknown,
+            _ if is_of_behaviours => Finding::Unknown,
             Some(_) if is_can => Finding::Holds,
             Some(evidence) => shown(at, evidence)?,
             None if !exhaustive => Finding::Unknown,
@@ -173,17 +170,9 @@ fn safety(
             None => Finding::Holds,
         };
         let witnessed = witnessed.get_mut(at).map_or_default(std::mem::take);
-        Ok(PropertyOutcome { name: claim.name.to_owned(), kind: claim.formula.kind(), finding, witnessed })
-    });
-    let deadlock = claims.deadlock.then(|| {
-        let finding = match search.findings.get(claims.list.len()) {
-            Some(evidence) => shown(claims.list.len(), evidence)?,
-            None if exhaustive => Finding::Holds,
-            None => Finding::Unknown,
-        };
-        Ok(PropertyOutcome { name: DEADLOCK.to_owned(), kind: DEADLOCK, finding, witnessed: Vec::new() })
-    });
-    of_list.chain(deadlock).collect()
+        Ok(PropertyOutcome { name: claims.name(at).to_owned(), kind: claims.kind(at), finding, witnessed })
+    };
+    (0..claims.len()).map(outcome).collect()
 }
 
 /// All that is needed to judge liveness properties once the states are explored.

@@ -340,8 +340,6 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
         })
     });
     let properties = properties.collect::<Result<_, _>>()?;
-    let switched_off = oracle.model.switched_off();
-    let kinds = oracle.model.action_kinds().iter().zip(generated);
     let distinct = checker.unique_state_count() as u64;
     let initial = oracle.model.init_states();
     let repeated =
@@ -360,14 +358,7 @@ fn outcome(checker: &impl Checker<Oracle>, cut: Option<Cut>, elapsed: Duration) 
             Some(table) if table.len() == distinct => 0.0,
             _ => collision_probability(distinct, Fingerprint::Bits64),
         },
-        actions: kinds
-            .map(|(&name, generated)| ActionCoverage {
-                name,
-                generated,
-                distinct: None,
-                switched_off: switched_off.contains(&name),
-            })
-            .collect(),
+        actions: ActionCoverage::of(&oracle.model, generated.into_iter().map(|generated| (generated, None))),
         ..Outcome::default()
     })
 }

@@ -264,13 +264,7 @@ impl Simulation<'_> {
             let kind = plan.claims.kind(claim);
             PropertyOutcome { name: name.to_owned(), kind, finding, witnessed: witnessed.next().unwrap_or_default() }
         });
-        let switched_off = plan.model.switched_off();
-        let actions = plan.model.action_kinds().iter().enumerate().map(|(kind, &name)| ActionCoverage {
-            name,
-            generated: totals.taken.get(kind),
-            distinct: None,
-            switched_off: switched_off.contains(&name),
-        });
+        let actions = ActionCoverage::of(plan.model, (0..).map(|kind| (totals.taken.get(kind), None)));
         let reason = match (&cut, totals.finished) {
             _ if plan.initial.is_empty() => "the model has no initial state within its boundary".to_owned(),
             (Cut::States(_), 1) => "1 random walk is not an exhaustive search".to_owned(),
@@ -290,7 +284,7 @@ impl Simulation<'_> {
             elapsed: started.elapsed(),
             collision_probability: 0.0,
             properties: properties.collect(),
-            actions: actions.collect(),
+            actions,
             comparison: Comparison { compared, hash_omits, collision, ..Comparison::default() },
             ..Outcome::default()
         };

@@ -4,14 +4,14 @@
 
 /// The place of each hash, with linear probing.
 #[derive(Default)]
-pub(super) struct Firsts {
+pub(crate) struct Firsts {
     /// Hashes with their places. The length is a power of two, and at least a quarter have the place [`EMPTY`].
     slots: Vec<(u64, usize)>,
     len: usize,
 }
 
 impl Firsts {
-    pub(super) fn get(&self, hash: u64) -> Option<usize> {
+    pub(crate) fn get(&self, hash: u64) -> Option<usize> {
         if self.slots.is_empty() {
             return None;
         }
@@ -19,7 +19,7 @@ impl Firsts {
     }
 
     #[inline]
-    pub(super) fn get_or_insert(&mut self, hash: u64, place: usize) -> usize {
+    pub(crate) fn get_or_insert(&mut self, hash: u64, place: usize) -> usize {
         if 4 * self.len >= 3 * self.slots.len() {
             self.grow();
         }
