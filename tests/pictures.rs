@@ -152,7 +152,7 @@ fn check_random_walk(case: &Case) {
     let mut walk = case.subject.walk();
     let mut state = walk.initial()[0];
     for step in 0..STEPS {
-        check_picture(case, &*walk, state);
+        check_picture(case, &walk, state);
 
         // The fingerprint serves as a random number.
         let next: Vec<_> = walk.edges(state).iter().filter_map(|edge| edge.to()).filter(|&to| to != state).collect();
@@ -163,7 +163,7 @@ fn check_random_walk(case: &Case) {
     }
 }
 
-fn check_picture(case: &Case, walk: &dyn Walk, state: StateId) {
+fn check_picture(case: &Case, walk: &Walk, state: StateId) {
     let picture = json!(walk.picture(state));
     let place = || format!("{} at {} with {:?}: {picture}", case.model, case.bound.name, case.mutant);
 

@@ -210,12 +210,12 @@ impl Seen {
         let (kinds, _) = walk.names();
         let mut seen =
             Self { processes: !walk.processes().is_empty(), kinds: kinds.into_iter().collect(), ..Self::default() };
-        let breadth = breadth(&mut *walk, most);
-        seen.claims_are_their_parts(&*walk, &place, &breadth);
+        let breadth = breadth(&mut walk, most);
+        seen.claims_are_their_parts(&walk, &place, &breadth);
         if seen.processes {
             let stride = if case.mutant.is_some() && !draws_all { MUTANT_STRIDE } else { 1 };
-            let actions = seen.scenes_fit(&mut *walk, &place, &breadth, stride);
-            scenes_fit_where_nothing_happens(&mut *walk, &place, &breadth, &actions);
+            let actions = seen.scenes_fit(&mut walk, &place, &breadth, stride);
+            scenes_fit_where_nothing_happens(&mut walk, &place, &breadth, &actions);
         }
         seen
     }
@@ -232,7 +232,7 @@ impl Seen {
         self
     }
 
-    fn claims_are_their_parts(&mut self, walk: &dyn Walk, place: &str, breadth: &Breadth) {
+    fn claims_are_their_parts(&mut self, walk: &Walk, place: &str, breadth: &Breadth) {
         let names = |clauses: &[Clause]| clauses.iter().map(|clause| clause.name.clone()).collect::<Vec<_>>();
         let parts = |truth: Truth| (truth.claim, names(&truth.clauses));
         let parts: BTreeMap<_, _> = truths(walk, breadth.at(0).0).map(parts).collect();
@@ -261,7 +261,7 @@ impl Seen {
     /// Every step happens at a process, an action always at the same one. What is received was sent on the way by which
     /// the state was met first, or in the step itself; that it was on every other way too follows from the messages'
     /// being a part of the state. No initial state has messages.
-    fn scenes_fit(&mut self, walk: &mut dyn Walk, place: &str, breadth: &Breadth, stride: usize) -> Actions {
+    fn scenes_fit(&mut self, walk: &mut Walk, place: &str, breadth: &Breadth, stride: usize) -> Actions {
         let processes = walk.processes().len();
         let mut actions = Actions::new();
         // For each state, the messages of the step that first led to it.
@@ -295,7 +295,7 @@ impl Seen {
 }
 
 /// An action that is not enabled is at the same process, and the same fault.
-fn scenes_fit_where_nothing_happens(walk: &mut dyn Walk, place: &str, breadth: &Breadth, actions: &Actions) {
+fn scenes_fit_where_nothing_happens(walk: &mut Walk, place: &str, breadth: &Breadth, actions: &Actions) {
     for at in (0..breadth.len()).step_by(1 + breadth.len() / FEW) {
         let id = breadth.at(at).0;
         for disabled in walk.disabled(id) {
@@ -311,7 +311,7 @@ fn never_taken(name: &str) -> &'static [&'static str] {
 }
 
 /// The states of a model, breadth first.
-fn breadth(walk: &mut dyn Walk, most: usize) -> Breadth {
+fn breadth(walk: &mut Walk, most: usize) -> Breadth {
     let initial = walk.initial().to_vec();
     let mut breadth = Breadth::from(walk, &initial);
     while breadth.len() < most
@@ -323,7 +323,7 @@ fn breadth(walk: &mut dyn Walk, most: usize) -> Breadth {
 }
 
 /// Returns the truth of each state predicate; for a `leads-to`, that of its goal.
-fn truths(walk: &dyn Walk, id: StateId) -> impl Iterator<Item = Truth> {
+fn truths(walk: &Walk, id: StateId) -> impl Iterator<Item = Truth> {
     walk.truths(id).into_iter().filter(|truth| truth.predicate != "from")
 }
 
@@ -361,7 +361,7 @@ fn a_proposer_reads_the_promises_of_one_quorum() {
         .expect("what is registered fits");
     let mut walk = case.subject.walk();
     let (quorum, mut proposed) = (2, 0);
-    let breadth = breadth(&mut *walk, usize::MAX);
+    let breadth = breadth(&mut walk, usize::MAX);
     for place in 0..breadth.len() {
         let steps = walk.steps(breadth.at(place).0);
         for Step { action, scene, .. } in steps.into_iter().filter(|step| step.kind == Some("Phase2a")) {

@@ -9,7 +9,8 @@ use crate::collections::distinct::index::Index;
 use crate::control::Fingerprint;
 use crate::display::state_text::{digest, value_changes};
 use crate::identity::Fingerprinter;
-use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Picture, Scene, Temporal, Value};
+use crate::model::{AnyAction, AnyModel, AnyState};
+use proofmark_vocabulary::{Change, Clause, Describe, Formula, Message, Model, Picture, Scene, Temporal, Value};
 use stateright::Path;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -17,109 +18,6 @@ use std::sync::Arc;
 /// Number of a state in the order in which they were reached, below [`Walk::met`]. The first initial state is 0. Only
 /// the walk assigns numbers.
 pub type StateId = usize;
-
-/// A model whose states are explored on demand, with its type erased.
-pub trait Walk: Send {
-    /// The initial states, in the model's order.
-    fn initial(&self) -> &[StateId];
-
-    /// Number of states reached so far.
-    fn met(&self) -> usize;
-
-    /// The state with that fingerprint, if it was met.
-    fn find(&self, fingerprint: u64) -> Option<StateId>;
-
-    /// The fingerprint of a state, which no other state of the walk has. It is the same on every run of the same model,
-    /// unless [`Self::has_collisions`]: then it is one of [`Self::aliases`], depending on the order of the walk.
-    fn fingerprint(&self, id: StateId) -> u64;
-
-    /// Returns whether two unequal states with the same hash were reached.
-    fn has_collisions(&self) -> bool {
-        false
-    }
-
-    /// Returns the fingerprints of a state that are the same on every run: of its hash, and of its hash and its text.
-    fn aliases(&self, id: StateId) -> [u64; 2] {
-        [self.fingerprint(id); 2]
-    }
-
-    /// The fields of a state.
-    fn value(&self, id: StateId) -> Value;
-
-    /// Returns the model's own picture of a state, if it has one.
-    fn picture(&self, id: StateId) -> Option<Picture> {
-        let _ = id;
-        None
-    }
-
-    /// Returns Stateright's `as_svg` of a path from an initial state. Each edge comes with the state that it leaves.
-    fn drawing(&self, initial: StateId, way: &[(StateId, Edge)]) -> Option<String> {
-        let _ = (initial, way);
-        None
-    }
-
-    /// Values of the properties that concern a single state.
-    fn truths(&self, id: StateId) -> Vec<Truth>;
-
-    /// Value of a predicate of a property in a state; `None` if there is no such predicate.
-    fn holds(&self, id: StateId, claim: &str, predicate: &str) -> Option<bool>;
-
-    /// Returns the names of the processes. Scenes refer to them by index.
-    fn processes(&self) -> Vec<String>;
-
-    /// Returns the messages that are in flight in an initial state.
-    fn initial_messages(&self, initial: StateId) -> Vec<Message> {
-        let _ = initial;
-        Vec::new()
-    }
-
-    /// The kinds of action and the guards, where the model names them.
-    fn names(&self) -> (Vec<&'static str>, Vec<&'static str>);
-
-    /// Returns whether the property of that name concerns steps.
-    fn judges_steps(&self, claim: &str) -> bool;
-
-    /// Returns whether a state without successors would be no deadlock, because the model forbids none or allows this
-    /// one.
-    fn may_end(&self, id: StateId) -> bool;
-
-    /// Steps from a state, in the model's order.
-    fn edges(&mut self, id: StateId) -> Arc<[Edge]>;
-
-    /// Steps from a state, if they were computed before: by [`Self::look_around`] or any search.
-    fn known_edges(&self, id: StateId) -> Option<Arc<[Edge]>>;
-
-    /// The states of which it is known that a step leads from them to this one.
-    fn predecessors(&self, id: StateId) -> Vec<StateId>;
-
-    /// The `always` claims that a state violates.
-    fn broken(&self, id: StateId) -> Vec<&'static str>;
-
-    /// Steps from a state, in the model's order, with descriptions.
-    fn steps(&mut self, id: StateId) -> Vec<Step>;
-
-    /// Description of a step from a state.
-    fn step(&mut self, id: StateId, edge: Edge) -> Step;
-
-    /// Returns the scene of a step, without the work for the rest of its description.
-    fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
-        self.step(id, edge).scene
-    }
-
-    /// The action of an edge of a state, in words, and its kind, where the model names kinds.
-    fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>);
-
-    /// The claims of steps that an edge of a state violates, each with why, where more can be said.
-    fn violated(&self, id: StateId, edge: Edge) -> Vec<(&'static str, Option<String>)>;
-
-    /// Actions that are enabled in other states but not in this one, by their text. Only actions of states explored so
-    /// far are known: see [`Self::look_around`].
-    fn disabled(&mut self, id: StateId) -> Vec<Disabled>;
-
-    /// Explores the actions of states, breadth first from the initial ones, up to a number of states. Returns how many
-    /// were explored, and whether these are all.
-    fn look_around(&mut self, states: usize) -> (usize, bool);
-}
 
 /// A step from a state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -189,38 +87,38 @@ pub struct Disabled {
     pub scene: Scene,
 }
 
-/// The states of a model that were reached so far.
-pub struct Space<D: Describe> {
-    model: Arc<D>,
+/// A model whose states are explored on demand, with those that were reached so far.
+pub struct Walk {
+    model: AnyModel,
     fingerprinter: Fingerprinter,
     initial: Vec<StateId>,
-    states: Vec<D::State>,
+    states: Vec<AnyState>,
     fingerprints: Vec<u64>,
     /// Actions and edges of the states that were expanded.
-    expanded: Vec<Option<Expanded<D::Action>>>,
+    expanded: Vec<Option<Expanded>>,
     by_hash: Index,
     /// The states that were not the first with their hash, by their fingerprints.
     collided: HashMap<u64, StateId>,
     /// The actions that the model lists in any sampled state, by their description.
-    actions: BTreeMap<String, D::Action>,
+    actions: BTreeMap<String, AnyAction>,
     /// The first state that has not been sampled for actions.
     looked_at: StateId,
-    claims: Vec<Temporal<D>>,
+    claims: Vec<Temporal<AnyModel>>,
 }
 
 /// Actions and edges of one state.
-struct Expanded<A> {
+struct Expanded {
     /// The model's actions, those that lead nowhere included. They are kept because a model may list them in another
     /// order when it is asked again.
-    actions: Box<[A]>,
+    actions: Box<[AnyAction]>,
     edges: Arc<[Edge]>,
 }
 
-impl<D: Describe> Space<D> {
+impl Walk {
     /// The initial states of a model.
-    pub fn of(model: Arc<D>) -> Self {
-        let claims = D::claims(&model);
-        let mut space = Self {
+    pub fn of(model: AnyModel) -> Self {
+        let claims = AnyModel::claims(&Arc::new(model.clone()));
+        let mut walk = Self {
             fingerprinter: Fingerprinter::new(Fingerprint::Bits64),
             initial: Vec::new(),
             states: Vec::new(),
@@ -233,19 +131,237 @@ impl<D: Describe> Space<D> {
             claims,
             model,
         };
-        for state in space.model.init_states() {
-            if space.model.within_boundary(&state) {
-                let id = space.intern(state);
-                if !space.initial.contains(&id) {
-                    space.initial.push(id);
+        for state in walk.model.init_states() {
+            if walk.model.within_boundary(&state) {
+                let id = walk.intern(state);
+                if !walk.initial.contains(&id) {
+                    walk.initial.push(id);
                 }
             }
         }
-        space
+        walk
+    }
+
+    /// The initial states, in the model's order.
+    pub fn initial(&self) -> &[StateId] {
+        &self.initial
+    }
+
+    /// Number of states reached so far.
+    pub fn met(&self) -> usize {
+        self.states.len()
+    }
+
+    /// The state with that fingerprint, if it was met.
+    pub fn find(&self, fingerprint: u64) -> Option<StateId> {
+        self.by_hash.first(fingerprint).or_else(|| self.collided.get(&fingerprint).copied())
+    }
+
+    /// The fingerprint of a state, which no other state of the walk has. It is the same on every run of the same model,
+    /// unless [`Self::has_collisions`]: then it is one of [`Self::aliases`], depending on the order of the walk.
+    pub fn fingerprint(&self, id: StateId) -> u64 {
+        self.fingerprints[id]
+    }
+
+    /// Returns whether two unequal states with the same hash were reached.
+    pub fn has_collisions(&self) -> bool {
+        !self.collided.is_empty()
+    }
+
+    /// Returns the fingerprints of a state that are the same on every run: of its hash, and of its hash and its text.
+    pub fn aliases(&self, id: StateId) -> [u64; 2] {
+        let hashed = self.fingerprinter.print(&self.states[id]);
+        [hashed.low, hashed.with_text(&self.states[id]).low]
+    }
+
+    /// The fields of a state.
+    pub fn value(&self, id: StateId) -> Value {
+        self.model.value(&self.states[id])
+    }
+
+    /// Returns the model's own picture of a state, if it has one.
+    pub fn picture(&self, id: StateId) -> Option<Picture> {
+        self.model.picture(&self.states[id])
+    }
+
+    /// Returns Stateright's `as_svg` of a path from an initial state. Each edge comes with the state that it leaves.
+    pub fn drawing(&self, initial: StateId, way: &[(StateId, Edge)]) -> Option<String> {
+        let actions = way.iter().map(|&(id, edge)| &self.candidates(id)[edge.action as usize]);
+        self.model.as_svg(Path::from_actions(&self.model, self.states[initial].clone(), actions)?)
+    }
+
+    /// Values of the properties that concern a single state.
+    pub fn truths(&self, id: StateId) -> Vec<Truth> {
+        let model = &self.model;
+        let state = &self.states[id];
+        let of_claim = |claim: &Temporal<AnyModel>| {
+            let truth = |(predicate, holds): Predicate<'_>| Truth {
+                claim: claim.name,
+                kind: claim.formula.kind(),
+                predicate,
+                holds: holds(model, state),
+                clauses: if predicate == "from" { Vec::new() } else { model.clauses(claim.name, state) },
+            };
+            predicates(claim).into_iter().map(truth).collect::<Vec<_>>()
+        };
+        self.claims.iter().flat_map(of_claim).collect()
+    }
+
+    /// Value of a predicate of a property in a state; `None` if there is no such predicate.
+    pub fn holds(&self, id: StateId, claim: &str, predicate: &str) -> Option<bool> {
+        let claim = self.claims.iter().find(|known| known.name == claim)?;
+        let (_, holds) = predicates(claim).into_iter().find(|(name, _)| *name == predicate)?;
+        Some(holds(&self.model, &self.states[id]))
+    }
+
+    /// Returns whether the property of that name concerns steps.
+    pub fn judges_steps(&self, claim: &str) -> bool {
+        let of_steps = |formula: &_| matches!(formula, Formula::Step(_) | Formula::Refinement(_));
+        self.claims.iter().any(|known| known.name == claim && of_steps(&known.formula))
+    }
+
+    /// Returns the names of the processes. Scenes refer to them by index.
+    pub fn processes(&self) -> Vec<String> {
+        self.model.processes()
+    }
+
+    /// Returns the messages that are in flight in an initial state.
+    pub fn initial_messages(&self, initial: StateId) -> Vec<Message> {
+        self.model.initial_messages(&self.states[initial])
+    }
+
+    /// The kinds of action and the guards, where the model names them.
+    pub fn names(&self) -> (Vec<&'static str>, Vec<&'static str>) {
+        (self.model.action_kinds().to_vec(), self.model.guards().to_vec())
+    }
+
+    /// Returns whether a state without successors would be no deadlock, because the model forbids none or allows this
+    /// one.
+    pub fn may_end(&self, id: StateId) -> bool {
+        !self.model.forbids_deadlock() || self.model.may_end(&self.states[id])
+    }
+
+    /// Steps from a state, in the model's order.
+    pub fn edges(&mut self, id: StateId) -> Arc<[Edge]> {
+        if let Some(known) = self.known_edges(id) {
+            return known;
+        }
+        let mut edges = Vec::new();
+        let mut actions = Vec::new();
+        self.model.actions(&self.states[id], &mut actions);
+        for (at, action) in (0..).zip(&actions) {
+            let Some(next) = self.model.next_state(&self.states[id], action.clone()) else { continue };
+            let to = if self.model.within_boundary(&next) { self.intern(next) as u32 } else { NOWHERE };
+            edges.push(Edge { action: at, to });
+        }
+        let edges: Arc<[Edge]> = edges.into();
+        self.expanded[id] = Some(Expanded { actions: actions.into(), edges: Arc::clone(&edges) });
+        edges
+    }
+
+    /// Steps from a state, if they were computed before: by [`Self::look_around`] or any search.
+    pub fn known_edges(&self, id: StateId) -> Option<Arc<[Edge]>> {
+        self.expanded[id].as_ref().map(|expanded| Arc::clone(&expanded.edges))
+    }
+
+    /// The states of which it is known that a step leads from them to this one.
+    pub fn predecessors(&self, id: StateId) -> Vec<StateId> {
+        let leads_here = |expanded: &Expanded| expanded.edges.iter().any(|edge| edge.to() == Some(id));
+        let known = self.expanded.iter().enumerate();
+        known.filter(|(_, expanded)| expanded.as_ref().is_some_and(leads_here)).map(|(before, _)| before).collect()
+    }
+
+    /// The `always` claims that a state violates.
+    pub fn broken(&self, id: StateId) -> Vec<&'static str> {
+        let broken = self.claims.iter().filter(|claim| match &claim.formula {
+            Formula::Always(holds) => !holds(&self.model, &self.states[id]),
+            _ => false,
+        });
+        broken.map(|claim| claim.name).collect()
+    }
+
+    /// Steps from a state, in the model's order, with descriptions.
+    pub fn steps(&mut self, id: StateId) -> Vec<Step> {
+        let edges = self.edges(id);
+        let value = self.value(id);
+        let shown = edges.iter().filter_map(|&edge| {
+            let (action, next) = self.taken(id, edge)?;
+            Some(self.describe_step(id, &value, edge.to(), action, &next))
+        });
+        shown.collect()
+    }
+
+    /// Description of a step from a state.
+    pub fn step(&mut self, id: StateId, edge: Edge) -> Step {
+        let value = self.value(id);
+        let shown = self.taken(id, edge).map(|(action, next)| self.describe_step(id, &value, edge.to(), action, &next));
+        // A model whose actions are no function of the state has lost this one since.
+        shown.unwrap_or_else(|| Step {
+            action: "an action that the model no longer has".to_owned(),
+            kind: None,
+            to: edge.to(),
+            changes: Vec::new(),
+            violates: Vec::new(),
+            scene: Scene::default(),
+            note: None,
+        })
+    }
+
+    /// Returns the scene of a step, without the work for the rest of its description.
+    pub fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
+        self.taken(id, edge).map_or_default(|(action, next)| self.model.scene(&self.states[id], action, &next))
+    }
+
+    /// The action of an edge of a state, in words, and its kind, where the model names kinds.
+    pub fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>) {
+        let action = self.candidates(id).get(edge.action as usize);
+        action.map_or_else(Default::default, |action| (self.model.action_in_words(action), self.kind_of(action)))
+    }
+
+    /// The claims of steps that an edge of a state violates, each with why, where more can be said.
+    pub fn violated(&self, id: StateId, edge: Edge) -> Vec<(&'static str, Option<String>)> {
+        if !self.claims.iter().any(|claim| matches!(claim.formula, Formula::Step(_) | Formula::Refinement(_))) {
+            return Vec::new();
+        }
+        let taken = self.taken(id, edge);
+        taken.map_or_else(Vec::new, |(action, next)| self.violations(&self.states[id], action, &next))
+    }
+
+    /// Actions that are enabled in other states but not in this one, by their text. Only actions of states explored so
+    /// far are known: see [`Self::look_around`].
+    pub fn disabled(&mut self, id: StateId) -> Vec<Disabled> {
+        let edges = self.edges(id);
+        self.record_actions(id);
+        let candidates = self.candidates(id);
+        let enabled: Vec<_> = edges.iter().filter_map(|edge| candidates.get(edge.action as usize)).collect();
+        let state = &self.states[id];
+        let elsewhere = self.actions.iter().filter(|(_, action)| !enabled.contains(action));
+        let shown = elsewhere.map(|(words, action)| {
+            let guard = self.model.refusal(state, action);
+            Disabled {
+                action: words.clone(),
+                kind: self.kind_of(action),
+                guard,
+                guard_says: guard.and_then(|guard| self.model.guard_says(guard)),
+                scene: self.model.scene(state, action, state),
+            }
+        });
+        shown.collect()
+    }
+
+    /// Explores the actions of states, breadth first from the initial ones, up to a number of states. Returns how many
+    /// were explored, and whether these are all.
+    pub fn look_around(&mut self, states: usize) -> (usize, bool) {
+        while self.looked_at < states.min(self.states.len()) {
+            self.edges(self.looked_at);
+            self.record_actions(self.looked_at);
+            self.looked_at += 1;
+        }
+        (self.looked_at, self.looked_at == self.states.len())
     }
 
     /// Returns the number of a state, after adding it if it is new.
-    fn intern(&mut self, state: D::State) -> StateId {
+    fn intern(&mut self, state: AnyState) -> StateId {
         let hashed = self.fingerprinter.print(&state);
         let states = &self.states;
         let id = self.states.len();
@@ -270,12 +386,12 @@ impl<D: Describe> Space<D> {
     }
 
     /// The model's actions of a state, those that lead nowhere included, once the state was expanded.
-    fn candidates(&self, id: StateId) -> &[D::Action] {
+    fn candidates(&self, id: StateId) -> &[AnyAction] {
         self.expanded[id].as_ref().map_or(&[], |expanded| &expanded.actions)
     }
 
     /// The action of an edge, and the state after it.
-    fn taken(&self, id: StateId, edge: Edge) -> Option<(&D::Action, D::State)> {
+    fn taken(&self, id: StateId, edge: Edge) -> Option<(&AnyAction, AnyState)> {
         let action = self.candidates(id).get(edge.action as usize)?;
         let next = self.model.next_state(&self.states[id], action.clone())?;
         Some((action, next))
@@ -289,8 +405,26 @@ impl<D: Describe> Space<D> {
         }
     }
 
-    fn kind_of(&self, action: &D::Action) -> Option<&'static str> {
+    fn kind_of(&self, action: &AnyAction) -> Option<&'static str> {
         self.model.action_kinds().get(self.model.action_kind(action)).copied()
+    }
+
+    /// The claims of steps that a step violates.
+    fn violations(
+        &self,
+        before: &AnyState,
+        action: &AnyAction,
+        after: &AnyState,
+    ) -> Vec<(&'static str, Option<String>)> {
+        let judged = self.claims.iter().filter_map(|claim| match &claim.formula {
+            Formula::Step(holds) => (!holds(&self.model, before, action, after)).then_some((claim.name, None)),
+            Formula::Refinement(refinement) => {
+                let divergence = refinement.step(before, action, after).err()?;
+                Some((claim.name, Some(divergence.to_string())))
+            }
+            _ => None,
+        });
+        judged.collect()
     }
 
     fn describe_step(
@@ -298,8 +432,8 @@ impl<D: Describe> Space<D> {
         id: StateId,
         value: &Value,
         to: Option<StateId>,
-        action: &D::Action,
-        next: &D::State,
+        action: &AnyAction,
+        next: &AnyState,
     ) -> Step {
         let before = &self.states[id];
         Step {
@@ -307,209 +441,18 @@ impl<D: Describe> Space<D> {
             kind: self.kind_of(action),
             to,
             changes: value_changes(value, &self.model.value(next)),
-            violates: violated(&*self.model, &self.claims, before, action, next),
+            violates: self.violations(before, action, next),
             scene: self.model.scene(before, action, next),
             note: self.model.note(before, action),
         }
     }
 }
 
-impl<D: Describe> Walk for Space<D> {
-    fn initial(&self) -> &[StateId] {
-        &self.initial
-    }
-
-    fn met(&self) -> usize {
-        self.states.len()
-    }
-
-    fn find(&self, fingerprint: u64) -> Option<StateId> {
-        self.by_hash.first(fingerprint).or_else(|| self.collided.get(&fingerprint).copied())
-    }
-
-    fn fingerprint(&self, id: StateId) -> u64 {
-        self.fingerprints[id]
-    }
-
-    fn has_collisions(&self) -> bool {
-        !self.collided.is_empty()
-    }
-
-    fn aliases(&self, id: StateId) -> [u64; 2] {
-        let hashed = self.fingerprinter.print(&self.states[id]);
-        [hashed.low, hashed.with_text(&self.states[id]).low]
-    }
-
-    fn value(&self, id: StateId) -> Value {
-        self.model.value(&self.states[id])
-    }
-
-    fn picture(&self, id: StateId) -> Option<Picture> {
-        self.model.picture(&self.states[id])
-    }
-
-    fn drawing(&self, initial: StateId, way: &[(StateId, Edge)]) -> Option<String> {
-        let actions = way.iter().map(|&(id, edge)| &self.candidates(id)[edge.action as usize]);
-        self.model.as_svg(Path::from_actions(&*self.model, self.states[initial].clone(), actions)?)
-    }
-
-    fn truths(&self, id: StateId) -> Vec<Truth> {
-        let model = &*self.model;
-        let state = &self.states[id];
-        let of_claim = |claim: &Temporal<D>| {
-            let truth = |(predicate, holds): Predicate<'_, D>| Truth {
-                claim: claim.name,
-                kind: claim.formula.kind(),
-                predicate,
-                holds: holds(model, state),
-                clauses: if predicate == "from" { Vec::new() } else { model.clauses(claim.name, state) },
-            };
-            predicates(claim).into_iter().map(truth).collect::<Vec<_>>()
-        };
-        self.claims.iter().flat_map(of_claim).collect()
-    }
-
-    fn holds(&self, id: StateId, claim: &str, predicate: &str) -> Option<bool> {
-        let claim = self.claims.iter().find(|known| known.name == claim)?;
-        let (_, holds) = predicates(claim).into_iter().find(|(name, _)| *name == predicate)?;
-        Some(holds(&self.model, &self.states[id]))
-    }
-
-    fn judges_steps(&self, claim: &str) -> bool {
-        let of_steps = |formula: &_| matches!(formula, Formula::Step(_) | Formula::Refinement(_));
-        self.claims.iter().any(|known| known.name == claim && of_steps(&known.formula))
-    }
-
-    fn processes(&self) -> Vec<String> {
-        self.model.processes()
-    }
-
-    fn initial_messages(&self, initial: StateId) -> Vec<Message> {
-        self.model.initial_messages(&self.states[initial])
-    }
-
-    fn names(&self) -> (Vec<&'static str>, Vec<&'static str>) {
-        (self.model.action_kinds().to_vec(), self.model.guards().to_vec())
-    }
-
-    fn may_end(&self, id: StateId) -> bool {
-        !self.model.forbids_deadlock() || self.model.may_end(&self.states[id])
-    }
-
-    fn edges(&mut self, id: StateId) -> Arc<[Edge]> {
-        if let Some(known) = self.known_edges(id) {
-            return known;
-        }
-        let mut edges = Vec::new();
-        let mut actions = Vec::new();
-        self.model.actions(&self.states[id], &mut actions);
-        for (at, action) in (0..).zip(&actions) {
-            let Some(next) = self.model.next_state(&self.states[id], action.clone()) else { continue };
-            let to = if self.model.within_boundary(&next) { self.intern(next) as u32 } else { NOWHERE };
-            edges.push(Edge { action: at, to });
-        }
-        let edges: Arc<[Edge]> = edges.into();
-        self.expanded[id] = Some(Expanded { actions: actions.into(), edges: Arc::clone(&edges) });
-        edges
-    }
-
-    fn known_edges(&self, id: StateId) -> Option<Arc<[Edge]>> {
-        self.expanded[id].as_ref().map(|expanded| Arc::clone(&expanded.edges))
-    }
-
-    fn predecessors(&self, id: StateId) -> Vec<StateId> {
-        let leads_here = |expanded: &Expanded<D::Action>| expanded.edges.iter().any(|edge| edge.to() == Some(id));
-        let known = self.expanded.iter().enumerate();
-        known.filter(|(_, expanded)| expanded.as_ref().is_some_and(leads_here)).map(|(before, _)| before).collect()
-    }
-
-    fn broken(&self, id: StateId) -> Vec<&'static str> {
-        let broken = self.claims.iter().filter(|claim| match &claim.formula {
-            Formula::Always(holds) => !holds(&self.model, &self.states[id]),
-            _ => false,
-        });
-        broken.map(|claim| claim.name).collect()
-    }
-
-    fn steps(&mut self, id: StateId) -> Vec<Step> {
-        let edges = self.edges(id);
-        let value = self.value(id);
-        let shown = edges.iter().filter_map(|&edge| {
-            let (action, next) = self.taken(id, edge)?;
-            Some(self.describe_step(id, &value, edge.to(), action, &next))
-        });
-        shown.collect()
-    }
-
-    fn step(&mut self, id: StateId, edge: Edge) -> Step {
-        let value = self.value(id);
-        let shown = self.taken(id, edge).map(|(action, next)| self.describe_step(id, &value, edge.to(), action, &next));
-        // A model whose actions are no function of the state has lost this one since.
-        shown.unwrap_or_else(|| Step {
-            action: "an action that the model no longer has".to_owned(),
-            kind: None,
-            to: edge.to(),
-            changes: Vec::new(),
-            violates: Vec::new(),
-            scene: Scene::default(),
-            note: None,
-        })
-    }
-
-    fn scene(&mut self, id: StateId, edge: Edge) -> Scene {
-        self.taken(id, edge).map_or_default(|(action, next)| self.model.scene(&self.states[id], action, &next))
-    }
-
-    fn action(&self, id: StateId, edge: Edge) -> (String, Option<&'static str>) {
-        let action = self.candidates(id).get(edge.action as usize);
-        action.map_or_else(Default::default, |action| (self.model.action_in_words(action), self.kind_of(action)))
-    }
-
-    fn violated(&self, id: StateId, edge: Edge) -> Vec<(&'static str, Option<String>)> {
-        if !self.claims.iter().any(|claim| matches!(claim.formula, Formula::Step(_) | Formula::Refinement(_))) {
-            return Vec::new();
-        }
-        let taken = self.taken(id, edge);
-        taken.map_or_else(Vec::new, |(action, next)| {
-            violated(&*self.model, &self.claims, &self.states[id], action, &next)
-        })
-    }
-
-    fn disabled(&mut self, id: StateId) -> Vec<Disabled> {
-        let edges = self.edges(id);
-        self.record_actions(id);
-        let candidates = self.candidates(id);
-        let enabled: Vec<_> = edges.iter().filter_map(|edge| candidates.get(edge.action as usize)).collect();
-        let state = &self.states[id];
-        let elsewhere = self.actions.iter().filter(|(_, action)| !enabled.contains(action));
-        let shown = elsewhere.map(|(words, action)| {
-            let guard = self.model.refusal(state, action);
-            Disabled {
-                action: words.clone(),
-                kind: self.kind_of(action),
-                guard,
-                guard_says: guard.and_then(|guard| self.model.guard_says(guard)),
-                scene: self.model.scene(state, action, state),
-            }
-        });
-        shown.collect()
-    }
-
-    fn look_around(&mut self, states: usize) -> (usize, bool) {
-        while self.looked_at < states.min(self.states.len()) {
-            self.edges(self.looked_at);
-            self.record_actions(self.looked_at);
-            self.looked_at += 1;
-        }
-        (self.looked_at, self.looked_at == self.states.len())
-    }
-}
-
 /// A predicate of a state, by the name that it has within its claim.
-type Predicate<'a, D> = (&'static str, &'a dyn Fn(&D, &<D as proofmark_vocabulary::Model>::State) -> bool);
+type Predicate<'a> = (&'static str, &'a dyn Fn(&AnyModel, &AnyState) -> bool);
 
 /// Returns the state predicates of a claim.
-fn predicates<D: Describe>(claim: &Temporal<D>) -> Vec<Predicate<'_, D>> {
+fn predicates(claim: &Temporal<AnyModel>) -> Vec<Predicate<'_>> {
     match &claim.formula {
         Formula::Always(holds)
         | Formula::Can(holds)
@@ -520,23 +463,4 @@ fn predicates<D: Describe>(claim: &Temporal<D>) -> Vec<Predicate<'_, D>> {
         Formula::LeadsTo(from, to, _) => vec![("from", from), ("to", to)],
         Formula::Step(_) | Formula::Refinement(_) | Formula::Run(..) => Vec::new(),
     }
-}
-
-/// The claims of steps that a step violates.
-fn violated<D: Describe>(
-    model: &D,
-    claims: &[Temporal<D>],
-    before: &D::State,
-    action: &D::Action,
-    after: &D::State,
-) -> Vec<(&'static str, Option<String>)> {
-    let judged = claims.iter().filter_map(|claim| match &claim.formula {
-        Formula::Step(holds) => (!holds(model, before, action, after)).then_some((claim.name, None)),
-        Formula::Refinement(refinement) => {
-            let divergence = refinement.step(before, action, after).err()?;
-            Some((claim.name, Some(divergence.to_string())))
-        }
-        _ => None,
-    });
-    judged.collect()
 }

@@ -23,10 +23,10 @@ pub(crate) struct Comparison {
 
 /// Searches breadth first for a state that both variants reach and in which their steps differ. Starts from their
 /// common initial states, and returns `None` if there are none.
-pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &Budget) -> Option<Comparison> {
+pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut Walk, budget: &Budget) -> Option<Comparison> {
     // The state of the other variant that is the same as each.
     let mut counterparts = HashMap::new();
-    pair(&mut counterparts, (&***here, here.initial()), (there, there.initial()));
+    pair(&mut counterparts, (here, here.initial()), (there, there.initial()));
     let shared: Vec<_> = here.initial().iter().copied().filter(|id| counterparts.contains_key(id)).collect();
     if shared.is_empty() {
         return None;
@@ -39,28 +39,28 @@ pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &B
         looked_at: 0,
         exhaustive: false,
     };
-    let mut breadth = Breadth::from(&***here, &shared);
+    let mut breadth = Breadth::from(here, &shared);
     loop {
         comparison.looked_at = breadth.len();
         let Some((place, id)) = breadth.take() else {
             comparison.exhaustive = true;
             return Some(comparison);
         };
-        if budget.is_spent(breadth.len(), &***here) || budget.is_spent(breadth.len(), there) {
+        if budget.is_spent(breadth.len(), here) || budget.is_spent(breadth.len(), there) {
             return Some(comparison);
         }
         WalkGuard::bump(here);
         let counterpart = counterparts[&id];
         let (edges, others) = (here.edges(id), there.edges(counterpart));
-        let name = naming(&***here, there);
-        if step_keys(&***here, id, &edges, name) != step_keys(there, counterpart, &others, name) {
+        let name = naming(here, there);
+        if step_keys(here, id, &edges, name) != step_keys(there, counterpart, &others, name) {
             let (start, way) = breadth.way(place);
             comparison.path = Some((start, way.into_iter().collect()));
             split_steps(
                 &mut comparison,
                 here.steps(id),
                 there.steps(counterpart),
-                |step| (step.to.map(|to| name(&***here, to)), step.action.clone()),
+                |step| (step.to.map(|to| name(here, to)), step.action.clone()),
                 |step| (step.to.map(|to| name(there, to)), step.action.clone()),
             );
             return Some(comparison);
@@ -68,15 +68,15 @@ pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &B
         let is_new = |edge: &Edge| edge.to().filter(|&to| breadth.offer(to, Some((place, *edge))));
         let new: Vec<_> = edges.iter().filter_map(is_new).collect();
         let theirs: Vec<_> = others.iter().filter_map(|edge| edge.to()).collect();
-        pair(&mut counterparts, (&***here, &new), (there, &theirs));
+        pair(&mut counterparts, (here, &new), (there, &theirs));
     }
 }
 
 /// Returns a name that a state has in both variants.
-type Naming = fn(&dyn Walk, StateId) -> u64;
+type Naming = fn(&Walk, StateId) -> u64;
 
 /// Chooses the names of states. After a collision, fingerprints depend on the order in which each walk met its states.
-fn naming(here: &dyn Walk, there: &dyn Walk) -> Naming {
+fn naming(here: &Walk, there: &Walk) -> Naming {
     if here.has_collisions() || there.has_collisions() {
         |walk, id| walk.aliases(id)[1]
     } else {
@@ -85,14 +85,14 @@ fn naming(here: &dyn Walk, there: &dyn Walk) -> Naming {
 }
 
 /// Records for some states of the first variant which of some states of the second is the same.
-fn pair(counterparts: &mut HashMap<StateId, StateId>, here: (&dyn Walk, &[StateId]), there: (&dyn Walk, &[StateId])) {
+fn pair(counterparts: &mut HashMap<StateId, StateId>, here: (&Walk, &[StateId]), there: (&Walk, &[StateId])) {
     let name = naming(here.0, there.0);
     let theirs: HashMap<_, _> = there.1.iter().map(|&id| (name(there.0, id), id)).collect();
     counterparts.extend(here.1.iter().filter_map(|&id| Some((id, *theirs.get(&name(here.0, id))?))));
 }
 
 /// Returns the steps from a state, by the words of the action and the name of the state that it leads to.
-fn step_keys(walk: &dyn Walk, id: StateId, edges: &[Edge], name: Naming) -> HashSet<(String, Option<u64>)> {
+fn step_keys(walk: &Walk, id: StateId, edges: &[Edge], name: Naming) -> HashSet<(String, Option<u64>)> {
     edges.iter().map(|&edge| (walk.action(id, edge).0, edge.to().map(|to| name(walk, to)))).collect()
 }
 

@@ -112,7 +112,7 @@ fn record(models: ModelsView, open: &LoadedModel, shown: PageContent) -> Recorde
     };
     let mut walk = open.walk();
     let on_path: Vec<_> = path.states.iter().filter_map(|name| walk.find(fingerprint_in(name)?)).collect();
-    let kept = near(&mut **walk, &on_path, distance);
+    let kept = near(&mut walk, &on_path, distance);
     walk.look_around(SAMPLED_STATES);
     let first: Vec<_> = on_path.iter().chain(kept.iter().filter(|id| !on_path.contains(id))).copied().collect();
     let disabled = first.into_iter().take(MAX_DISABLED).map(|id| {
@@ -148,7 +148,7 @@ fn drawings(open: &LoadedModel, path: &PathView) -> BTreeMap<usize, String> {
 }
 
 /// Returns the states of a path and those within `steps` of it, up to the limit of a page.
-fn near(walk: &mut dyn Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> {
+fn near(walk: &mut Walk, path: &[StateId], steps: u32) -> BTreeSet<StateId> {
     let mut breadth = Breadth::from(walk, path);
     while let Some((place, _)) = breadth.take() {
         if breadth.depth(place) >= steps || breadth.len() >= MAX_STATES {

@@ -25,11 +25,11 @@ pub(crate) fn shortest_path(
     budget: &Budget,
 ) -> Result<FoundView, RequestError> {
     let begun = Instant::now();
-    let mut search = Search::new(&mut ***walk, from, goal)?;
+    let mut search = Search::new(walk, from, goal)?;
     while search.expand(walk, budget) {}
     match search.error() {
         Some(why) => Err(RequestError::wrong(why)),
-        None => Ok(search.result(&mut ***walk, budget, begun)),
+        None => Ok(search.result(walk, budget, begun)),
     }
 }
 
@@ -53,7 +53,7 @@ pub(crate) struct Search {
 
 impl Search {
     /// Returns a search that has examined only its start state. Fails if the goal does not fit the model.
-    pub(crate) fn new(walk: &mut dyn Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
+    pub(crate) fn new(walk: &mut Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
         let mut matcher = Matcher::new(walk, from, goal)?;
         let path = if matcher.matches_state(walk, from, None) { Some(Vec::new()) } else { None };
         Ok(Self {
@@ -79,7 +79,7 @@ impl Search {
     pub(crate) fn run(
         &mut self,
         walk: &mut WalkGuard<'_>,
-        new_space: &dyn Fn() -> Box<dyn Walk>,
+        new_space: &dyn Fn() -> Walk,
         budget: &Budget,
         is_quick: bool,
     ) {
@@ -104,7 +104,7 @@ impl Search {
     fn expand(&mut self, walk: &mut WalkGuard<'_>, budget: &Budget) -> bool {
         let end_of_round = self.breadth.len() + STATES_PER_ROUND;
         loop {
-            if self.is_final() || budget.is_spent(self.breadth.len() - self.found_earlier, &***walk) {
+            if self.is_final() || budget.is_spent(self.breadth.len() - self.found_earlier, walk) {
                 return false;
             }
             if self.breadth.len() >= end_of_round {
@@ -112,7 +112,7 @@ impl Search {
             }
 
             WalkGuard::bump(walk);
-            match self.expand_next(&mut ***walk) {
+            match self.expand_next(walk) {
                 Some(path) => self.path = Some(path),
                 None => self.expanded += 1,
             }
@@ -120,7 +120,7 @@ impl Search {
     }
 
     /// Examines the steps of the next state, and returns the path if one of them reaches the goal.
-    fn expand_next(&mut self, walk: &mut dyn Walk) -> Option<Way> {
+    fn expand_next(&mut self, walk: &mut Walk) -> Option<Way> {
         let place = self.expanded;
         let (state, _) = self.breadth.at(place);
         if self.matcher.matches_deadlock(walk, state) {
@@ -166,7 +166,7 @@ impl Search {
     }
 
     /// Returns the result so far, for a request that began at this time.
-    pub(crate) fn result(&mut self, walk: &mut dyn Walk, budget: &Budget, begun: Instant) -> FoundView {
+    pub(crate) fn result(&mut self, walk: &mut Walk, budget: &Budget, begun: Instant) -> FoundView {
         FoundView {
             remarks: self.matcher.remarks(walk, self.path.is_some(), budget),
             resumable: !self.is_final() && budget.has_room(walk),

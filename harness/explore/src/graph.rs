@@ -9,7 +9,7 @@ use proofmark_check::state_space::{Breadth, StateId, Walk};
 use std::collections::{BTreeMap, HashMap};
 
 /// Returns up to `nodes` states: those within `layers` steps of `around`, and its known predecessors.
-pub(crate) fn neighbourhood(walk: &mut dyn Walk, around: StateId, layers: i64, nodes: usize) -> NeighbourhoodView {
+pub(crate) fn neighbourhood(walk: &mut Walk, around: StateId, layers: i64, nodes: usize) -> NeighbourhoodView {
     let mut shown: Vec<(StateId, i64, String)> = vec![(around, 0, String::new())];
     let mut place: HashMap<StateId, usize> = HashMap::from([(around, 0)]);
     let mut left_out = std::collections::HashSet::new();
@@ -90,15 +90,15 @@ impl Abstraction {
 /// All states that are within the budget, in the order of a breadth-first search, each with its depth.
 fn all(walk: &mut WalkGuard<'_>, budget: &Budget) -> (Vec<(StateId, u32)>, bool) {
     let initial = walk.initial().to_vec();
-    let mut breadth = Breadth::from(&***walk, &initial);
+    let mut breadth = Breadth::from(walk, &initial);
     let mut exhaustive = true;
     while let Some((place, _)) = breadth.take() {
-        if budget.is_spent(breadth.len(), &***walk) {
+        if budget.is_spent(breadth.len(), walk) {
             exhaustive = false;
             break;
         }
         WalkGuard::bump(walk);
-        breadth.expand(&mut ***walk, place);
+        breadth.expand(walk, place);
     }
     let state = |place| (breadth.at(place).0, breadth.depth(place));
     ((0..breadth.len().min(budget.states)).map(state).collect(), exhaustive)
@@ -117,7 +117,7 @@ pub(crate) fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budg
         WalkGuard::bump(walk);
         let key = match by {
             Abstraction::Depth => depth.to_string(),
-            Abstraction::Expression(expression) => expression.key(&***walk, id),
+            Abstraction::Expression(expression) => expression.key(walk, id),
         };
         members.entry(in_order(key)).or_default().push(at);
     }
@@ -151,7 +151,7 @@ pub(crate) fn clusters(walk: &mut WalkGuard<'_>, by: &Abstraction, budget: &Budg
             sample: ids().next().map_or_default(|id| name_of(walk.fingerprint(id))),
             initial: ids().any(|id| initial.contains(&id)),
             violating: ids().filter(|&id| !walk.broken(id).is_empty()).count(),
-            deadlocks: ids().filter(|&id| is_deadlock(&***walk, id)).count(),
+            deadlocks: ids().filter(|&id| is_deadlock(walk, id)).count(),
         }
     });
     ClustersView {
@@ -169,7 +169,7 @@ fn in_order(key: String) -> (Option<i64>, String) {
 }
 
 /// Whether a state that was expanded is a deadlock.
-fn is_deadlock(walk: &dyn Walk, id: StateId) -> bool {
+fn is_deadlock(walk: &Walk, id: StateId) -> bool {
     walk.known_edges(id).is_some_and(|edges| edges.is_empty()) && !walk.may_end(id)
 }
 
@@ -195,7 +195,7 @@ pub(crate) fn points(walk: &mut WalkGuard<'_>, budget: &Budget) -> PointsView {
         if !walk.broken(id).is_empty() {
             points.violating.push(at);
         }
-        if is_deadlock(&***walk, id) {
+        if is_deadlock(walk, id) {
             points.deadlocks.push(at);
         }
         for to in walk.known_edges(id).iter().flat_map(|edges| edges.iter()).filter_map(|edge| edge.to()) {

@@ -30,7 +30,7 @@ pub mod state;
 mod tests;
 pub mod view;
 
-pub use proofmark_check::state_space::{Breadth, Disabled, Edge, Space, StateId, Step, Truth, Walk};
+pub use proofmark_check::state_space::{Breadth, Disabled, Edge, StateId, Step, Truth, Walk};
 pub use state::ExplorerState;
 
 use proofmark_check::memory;
@@ -106,7 +106,7 @@ impl Budget {
     }
 
     /// Returns whether a search that has found `met` states must stop.
-    pub(crate) fn is_spent(&self, met: usize, walk: &dyn Walk) -> bool {
+    pub(crate) fn is_spent(&self, met: usize, walk: &Walk) -> bool {
         // The memory is asked now and then only.
         let polls = self.polls.replace(self.polls.get().wrapping_add(1));
         let is_full = polls.is_multiple_of(4096) && !self.has_room(walk);
@@ -114,16 +114,16 @@ impl Budget {
     }
 
     /// Returns whether there is memory for more states.
-    pub(crate) fn has_room(&self, walk: &dyn Walk) -> bool {
+    pub(crate) fn has_room(&self, walk: &Walk) -> bool {
         walk.met() < MAX_STATES && self.memory.is_none_or(|most| memory::resident() <= most)
     }
 }
 
 /// Exclusive access to a walk. A long search releases it regularly for other requests, which share the explored states.
-pub type WalkGuard<'a> = parking_lot::MutexGuard<'a, Box<dyn Walk>>;
+pub type WalkGuard<'a> = parking_lot::MutexGuard<'a, Walk>;
 
 /// The state of that name.
-pub(crate) fn known(walk: &dyn Walk, name: &str) -> Result<StateId, RequestError> {
+pub(crate) fn known(walk: &Walk, name: &str) -> Result<StateId, RequestError> {
     let fingerprint = view::fingerprint_in(name)
         .ok_or_else(|| RequestError::Wrong(format!("invalid state `{name}`: write its 16 hexadecimal digits")))?;
     walk.find(fingerprint)

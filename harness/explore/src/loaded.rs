@@ -32,7 +32,7 @@ pub struct LoadedModel {
     /// Its check.
     #[cfg(feature = "light-server")]
     pub live: LiveCheck,
-    walk: parking_lot::Mutex<Box<dyn Walk>>,
+    walk: parking_lot::Mutex<Walk>,
     /// The last search that ended without a final answer.
     #[cfg(feature = "light-server")]
     unfinished: parking_lot::Mutex<Option<crate::find::Search>>,
@@ -40,7 +40,7 @@ pub struct LoadedModel {
 
 impl LoadedModel {
     /// A case whose check has not begun.
-    pub(super) fn new(view: CaseView, case: Case, walk: Box<dyn Walk>) -> Self {
+    pub(super) fn new(view: CaseView, case: Case, walk: Walk) -> Self {
         Self {
             view,
             #[cfg(feature = "light-server")]
@@ -63,8 +63,8 @@ impl LoadedModel {
     /// If the state has not been visited.
     pub fn state(&self, name: &str) -> Result<StateView, RequestError> {
         let mut walk = self.walk();
-        let id = known(&**walk, name)?;
-        let steps: Vec<_> = walk.steps(id).into_iter().map(|step| step_view(&**walk, step)).collect();
+        let id = known(&walk, name)?;
+        let steps: Vec<_> = walk.steps(id).into_iter().map(|step| step_view(&walk, step)).collect();
         let value = walk.value(id);
         let fields = match &value {
             Value::Text(text) => Some(check::state_text::with_names(text)),
@@ -104,7 +104,7 @@ impl LoadedModel {
     /// If the state has not been visited.
     pub fn disabled(&self, name: &str) -> Result<DisabledView, RequestError> {
         let mut walk = self.walk();
-        let id = known(&**walk, name)?;
+        let id = known(&walk, name)?;
         let (looked_at, exhaustive) = walk.look_around(SAMPLED_STATES);
         let disabled = walk.disabled(id).into_iter().map(Into::into).collect();
         Ok(DisabledView { disabled, looked_at, exhaustive })
@@ -116,7 +116,7 @@ impl LoadedModel {
     /// If the path is too long, or the model has no initial state.
     pub fn path(&self, request: &AskedPath) -> Result<PathView, RequestError> {
         let (partial, changed) = self.follow(request)?;
-        Ok(PathView { changed, ..partial.view(&mut **self.walk()) })
+        Ok(PathView { changed, ..partial.view(&mut self.walk()) })
     }
 
     /// Follows a path, and fails unless the model allows all of it.
@@ -135,7 +135,7 @@ impl LoadedModel {
             return Err(RequestError::Wrong(format!("a path has at most {MAX_STEPS} steps")));
         }
         let mut walk = self.walk();
-        let is = |walk: &dyn Walk, id: StateId, name: &Option<String>| {
+        let is = |walk: &Walk, id: StateId, name: &Option<String>| {
             let Some(name) = name else { return true };
             let fits = |fingerprint| name_of(fingerprint).starts_with(name.as_str());
             // The server that made the link may have met states of one hash in another order.
@@ -145,7 +145,7 @@ impl LoadedModel {
         let Some(&first) = initial.first() else {
             return Err(RequestError::wrong("the model has no initial state"));
         };
-        let Some(start) = initial.into_iter().find(|&id| is(&**walk, id, &request.start)) else {
+        let Some(start) = initial.into_iter().find(|&id| is(&walk, id, &request.start)) else {
             let why = "no initial state matches the link".to_owned();
             return Ok((PartialPath::from(first), Some(ChangedView { at: 0, why })));
         };
@@ -155,7 +155,7 @@ impl LoadedModel {
             let edges = walk.edges(at);
             let alike: Vec<_> =
                 edges.iter().copied().filter(|&edge| walk.action(at, edge).0 == request.action).collect();
-            let fits = |edge: &Edge| edge.to().is_some_and(|to| is(&**walk, to, &request.to));
+            let fits = |edge: &Edge| edge.to().is_some_and(|to| is(&walk, to, &request.to));
             if let Some(edge) = alike.iter().copied().find(fits) {
                 partial.go(edge);
                 continue;
@@ -183,13 +183,12 @@ impl LoadedModel {
         let Some(&first) = initial.first() else {
             return PathView { states: Vec::new(), steps: Vec::new(), changed: None };
         };
-        let is =
-            |walk: &dyn Walk, id: StateId, step: &check::Step| step.is_state_omitted() || walk.value(id) == step.state;
-        let begin = saved.steps.first().and_then(|step| initial.into_iter().find(|&id| is(&**walk, id, step)));
+        let is = |walk: &Walk, id: StateId, step: &check::Step| step.is_state_omitted() || walk.value(id) == step.state;
+        let begin = saved.steps.first().and_then(|step| initial.into_iter().find(|&id| is(&walk, id, step)));
         let changed =
             |at| Some(ChangedView { at, why: "the model has changed since the counterexample was stored".to_owned() });
         let Some(start) = begin else {
-            return PathView { changed: changed(0), ..path_view(&mut **walk, first, &[]) };
+            return PathView { changed: changed(0), ..path_view(&mut walk, first, &[]) };
         };
         let mut partial = PartialPath::from(start);
         // The behaviour of a driver has remarks after its actions, and refused actions that are no steps of the model.
@@ -201,22 +200,22 @@ impl LoadedModel {
                 let words = walk.action(partial.at, *edge).0;
                 let rest = step.action.as_ref().and_then(|action| action.strip_prefix(&words));
                 rest.is_some_and(|rest| rest.is_empty() || is_remark(rest))
-                    && edge.to().is_some_and(|to| is(&**walk, to, step))
+                    && edge.to().is_some_and(|to| is(&walk, to, step))
             };
             let Some(edge) = edges.iter().copied().find(fits) else {
-                if is_of_driver && is(&**walk, partial.at, step) {
+                if is_of_driver && is(&walk, partial.at, step) {
                     continue;
                 }
-                return PathView { changed: changed(place), ..partial.view(&mut **walk) };
+                return PathView { changed: changed(place), ..partial.view(&mut walk) };
             };
             partial.go(edge);
         }
-        partial.view(&mut **walk)
+        partial.view(&mut walk)
     }
 
     /// Returns the path to export. Fails unless the model allows all of it.
     pub(super) fn whole_path(&self, request: &AskedExport) -> Result<PathView, RequestError> {
-        let path = self.follow_whole(&request.path)?.view(&mut **self.walk());
+        let path = self.follow_whole(&request.path)?.view(&mut self.walk());
         let last = path.states.len() - 1;
         match request.back_to {
             // It stays in its last state, or is back in an earlier one.
@@ -237,11 +236,8 @@ impl LoadedModel {
         });
         let claim = claim.transpose()?;
         let walk = self.walk();
-        let values: Vec<Value> = path
-            .states
-            .iter()
-            .map(|name| Ok(walk.value(known(&**walk, name)?)))
-            .collect::<Result<_, RequestError>>()?;
+        let values: Vec<Value> =
+            path.states.iter().map(|name| Ok(walk.value(known(&walk, name)?))).collect::<Result<_, RequestError>>()?;
         let actions = std::iter::once(None).chain(path.steps.into_iter().map(Some));
         let steps = actions.zip(values).map(|(step, state)| check::Step {
             kind: step.as_ref().and_then(|step| step.kind.map(ToOwned::to_owned)),
@@ -284,19 +280,19 @@ impl PartialPath {
         self.at = edge.to().unwrap_or(self.at);
     }
 
-    fn view(&self, walk: &mut dyn Walk) -> PathView {
+    fn view(&self, walk: &mut Walk) -> PathView {
         path_view(walk, self.start, &self.way)
     }
 }
 
 /// Returns the view of a step, with the name of its target state.
-pub(super) fn step_view(walk: &dyn Walk, step: super::Step) -> StepView {
+pub(super) fn step_view(walk: &Walk, step: super::Step) -> StepView {
     let to = step.to.map(|to| name_of(walk.fingerprint(to)));
     StepView::new(step, to)
 }
 
 /// Returns the view of a path.
-pub(super) fn path_view(walk: &mut dyn Walk, start: StateId, way: &[(StateId, Edge)]) -> PathView {
+pub(super) fn path_view(walk: &mut Walk, start: StateId, way: &[(StateId, Edge)]) -> PathView {
     let mut states = vec![name_of(walk.fingerprint(start))];
     let mut steps = Vec::with_capacity(way.len());
     for &(id, edge) in way {

@@ -67,12 +67,12 @@ impl Predicate {
     ///
     /// # Errors
     /// If there is such a variable. The error names it.
-    pub fn refuse_unknown(&self, walk: &mut dyn Walk) -> Result<(), RequestError> {
+    pub fn refuse_unknown(&self, walk: &mut Walk) -> Result<(), RequestError> {
         self.refuse_unknown_properties(walk)?;
         let names = &self.names;
         let mut known: BTreeSet<String> = BUILT_IN_VARIABLES.iter().map(ToString::to_string).collect();
         let asked: BTreeSet<String> = names.variables.difference(&names.types).chain(&names.fields).cloned().collect();
-        let mut look = |walk: &dyn Walk, states: usize| {
+        let mut look = |walk: &Walk, states: usize| {
             for id in 0..walk.met().min(states) {
                 let value = walk.value(id);
                 if let Value::Record(fields) = with_fields(&value).unwrap_or(value) {
@@ -95,7 +95,7 @@ impl Predicate {
         Err(InputError::unknown("field of the state", &unknown, known.iter().map(String::as_str)).into())
     }
 
-    fn refuse_unknown_properties(&self, walk: &dyn Walk) -> Result<(), RequestError> {
+    fn refuse_unknown_properties(&self, walk: &Walk) -> Result<(), RequestError> {
         let Some(&first) = walk.initial().first().filter(|_| !self.names.properties.is_empty()) else { return Ok(()) };
         let known: BTreeSet<_> = walk.truths(first).iter().map(key_of).collect();
         match self.names.properties.difference(&known).next() {
@@ -108,7 +108,7 @@ impl Predicate {
     }
 
     /// Returns the variables that the expression uses, in a state. `by` is the step that reached it, if any.
-    pub(crate) fn variables(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Variables {
+    pub(crate) fn variables(&self, walk: &Walk, id: StateId, by: Option<(StateId, Edge)>) -> Variables {
         let mut variables = Variables::new();
         let value = walk.value(id);
         let parsed = with_fields(&value);
@@ -156,14 +156,14 @@ impl Predicate {
     ///
     /// # Errors
     /// If it cannot be evaluated there, or is neither true nor false.
-    pub fn holds(&self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<bool, String> {
+    pub fn holds(&self, walk: &Walk, id: StateId, by: Option<(StateId, Edge)>) -> Result<bool, String> {
         self.evaluate_truth(self.variables(walk, id, by))
     }
 
     /// Like [`Self::holds`], and adds the state to the observations.
     pub(crate) fn holds_observed(
         &self,
-        walk: &dyn Walk,
+        walk: &Walk,
         id: StateId,
         by: Option<(StateId, Edge)>,
         observations: &mut Observations,
@@ -174,7 +174,7 @@ impl Predicate {
     }
 
     /// Returns the value in a state as text, or `not defined` if the evaluation fails.
-    pub fn key(&self, walk: &dyn Walk, id: StateId) -> String {
+    pub fn key(&self, walk: &Walk, id: StateId) -> String {
         let value = self.evaluate(self.variables(walk, id, None));
         value.map_or_else(|_| "not defined".to_owned(), |value| shown(&value))
     }

@@ -107,7 +107,7 @@ impl ExplorerState {
             return Ok(known);
         }
         let walk = case.subject.walk();
-        let view = self.case_view(name, entry, &case, &*walk);
+        let view = self.case_view(name, entry, &case, &walk);
         let opened = Arc::new(LoadedModel::new(view, case, walk));
         // A case whose check is running is not put away.
         #[cfg(feature = "light-server")]
@@ -136,7 +136,7 @@ impl ExplorerState {
             .ok_or_else(|| RequestError::Missing(format!("the case `{name}` is not open; open it again")))
     }
 
-    fn case_view(&self, name: String, entry: &ModelEntry, case: &Case, walk: &dyn Walk) -> CaseView {
+    fn case_view(&self, name: String, entry: &ModelEntry, case: &Case, walk: &Walk) -> CaseView {
         let checked = case.claims();
         let claims = case.subject.claims().into_iter().map(|claim| ClaimView {
             name: claim.name,
@@ -232,10 +232,10 @@ impl ExplorerState {
         // A walk of its own, so that no two are ever waited for.
         let mut there = other.case.subject.walk();
         let mut here = open.walk();
-        let compared = compare(&mut here, &mut *there, budget)
+        let compared = compare(&mut here, &mut there, budget)
             .ok_or_else(|| RequestError::wrong("cannot compare: the two have no initial state in common"))?;
-        let of_this = |step| step_view(&**here, step);
-        let of_other = |step| step_view(&*there, step);
+        let of_this = |step| step_view(&here, step);
+        let of_other = |step| step_view(&there, step);
         let differ = compared.differ.into_iter();
         let differ = differ.map(|(here, there)| DifferView { here: of_this(here), there: of_other(there) }).collect();
         Ok(ComparedView {
@@ -243,7 +243,7 @@ impl ExplorerState {
             only_here: compared.only_here.into_iter().map(of_this).collect(),
             only_there: compared.only_there.into_iter().map(of_other).collect(),
             differ,
-            path: compared.path.map(|(start, way)| path_view(&mut **here, start, &way)),
+            path: compared.path.map(|(start, way)| path_view(&mut here, start, &way)),
             looked_at: compared.looked_at,
             exhaustive: compared.exhaustive,
         })

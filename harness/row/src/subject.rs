@@ -4,7 +4,7 @@ use crate::replay::{self, Replay, Script, ScriptMismatch, ScriptOutcome};
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::large::{self, Network, Part, Plan};
-use proofmark_check::state_space::{Space, Walk};
+use proofmark_check::state_space::Walk;
 use proofmark_check::{self as check, AnyModel, Options, Outcome, Watch};
 use proofmark_vocabulary::{Describe, Model};
 use std::any::type_name;
@@ -92,8 +92,8 @@ pub trait Subject: Send + Sync {
     }
 
     /// Returns the model's states, to be explored on demand.
-    fn walk(&self) -> Box<dyn Walk> {
-        Erased(self.model()).walk()
+    fn walk(&self) -> Walk {
+        Walk::of(self.model())
     }
 }
 
@@ -185,9 +185,5 @@ impl Erased {
         selected: &dyn Fn(&str) -> bool,
     ) -> Result<ScriptOutcome, ScriptMismatch> {
         replay::play(&self.0, script, planted, selected)
-    }
-
-    fn walk(self) -> Box<dyn Walk> {
-        Box::new(Space::of(Arc::new(self.0)))
     }
 }

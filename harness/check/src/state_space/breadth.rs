@@ -15,7 +15,7 @@ pub struct Breadth {
 
 impl Breadth {
     /// A search from some states.
-    pub fn from(walk: &dyn Walk, start: &[StateId]) -> Self {
+    pub fn from(walk: &Walk, start: &[StateId]) -> Self {
         let mut breadth = Self { met: Vec::new(), depths: Vec::new(), seen: vec![false; walk.met()], next: 0 };
         for &id in start {
             breadth.offer(id, None);
@@ -44,7 +44,7 @@ impl Breadth {
     }
 
     /// Adds the successors of the state at a place of the order.
-    pub fn expand(&mut self, walk: &mut dyn Walk, place: usize) {
+    pub fn expand(&mut self, walk: &mut Walk, place: usize) {
         for &edge in walk.edges(self.met[place].0).iter() {
             if let Some(to) = edge.to() {
                 self.offer(to, Some((place, edge)));

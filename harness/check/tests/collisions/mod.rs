@@ -10,7 +10,7 @@ use crate::models::{Graph, Text};
 use crate::{by_fingerprints, depth_first, erased, result, search, steps, threads};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::simulate::{Walks, simulate};
-use proofmark_check::state_space::{Space, Walk};
+use proofmark_check::state_space::Walk;
 use proofmark_check::{AnyModel, Compared, Comparison, Cut, Engine, Finding, Identity, Options, Outcome, check};
 use proofmark_test_support::is_deep;
 use proofmark_vocabulary::{Adapted, Describe, Model, Plain};
@@ -61,7 +61,7 @@ fn is_violated_in_every_engine(model: &Arc<AnyModel>, states: u64, steps: usize)
     let simulated = simulate(model, &|_| true, &threads(2), &Walks::default(), &()).unwrap();
     assert_eq!(simulated.outcome.distinct, states);
 
-    let mut space = Space::of(Arc::clone(model));
+    let mut space = Walk::of(AnyModel::clone(model));
     assert_eq!(space.look_around(100), (states as usize, true));
     assert!((0..space.met()).all(|id| space.find(space.fingerprint(id)) == Some(id)));
     searched(model, threads(1), false).comparison
@@ -249,7 +249,11 @@ fn a_model_may_declare_that_its_hash_omits_variables() {
     }
     let spilled = large::spilled(&model, 2);
     assert_eq!((counts(&spilled.outcome), spilled.outcome.comparison.hash_omits), ((1, None), Some("the votes")));
-    assert_eq!(Space::of(model).look_around(100), (4, true), "the explorer must show what --exact finds");
+    assert_eq!(
+        Walk::of(AnyModel::clone(&model)).look_around(100),
+        (4, true),
+        "the explorer must show what --exact finds"
+    );
 }
 
 #[test]
@@ -278,7 +282,7 @@ fn states_with_a_nan_are_compared_by_their_text() {
 fn a_state_has_the_same_aliases_in_any_order_of_a_walk() {
     let graph = erased(Graph::tree(7).hashing(|at| at.min(3)));
     let walks = [[1, 2], [2, 1]].map(|order| {
-        let mut space = Space::of(Arc::clone(&graph));
+        let mut space = Walk::of(AnyModel::clone(&graph));
         for id in [0].into_iter().chain(order) {
             space.edges(id);
         }

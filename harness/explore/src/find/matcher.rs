@@ -25,7 +25,7 @@ enum Target {
 
 impl Matcher {
     /// Compiles a goal. Fails if it does not fit the model.
-    pub(super) fn new(walk: &mut dyn Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
+    pub(super) fn new(walk: &mut Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
         Ok(Self { target: Target::of(walk, from, goal)?, evaluations: 0, failures: 0, first_error: None })
     }
 
@@ -44,12 +44,12 @@ impl Matcher {
     }
 
     /// Returns whether a step reaches the goal.
-    pub(super) fn matches_step(&mut self, walk: &mut dyn Walk, from: StateId, edge: Edge) -> bool {
+    pub(super) fn matches_step(&mut self, walk: &mut Walk, from: StateId, edge: Edge) -> bool {
         edge.to().is_some_and(|to| self.matches_state(walk, to, Some((from, edge))) || self.matches_deadlock(walk, to))
     }
 
     /// Returns whether a state is the goal, unless that is a deadlock. `by` is the step that reached it, if any.
-    pub(super) fn matches_state(&mut self, walk: &dyn Walk, id: StateId, by: Option<(StateId, Edge)>) -> bool {
+    pub(super) fn matches_state(&mut self, walk: &Walk, id: StateId, by: Option<(StateId, Edge)>) -> bool {
         match &mut self.target {
             Target::Predicate { predicate, observations } => {
                 self.evaluations += 1;
@@ -69,7 +69,7 @@ impl Matcher {
     }
 
     /// Returns whether the goal is a deadlock, and the state is one.
-    pub(super) fn matches_deadlock(&self, walk: &mut dyn Walk, id: StateId) -> bool {
+    pub(super) fn matches_deadlock(&self, walk: &mut Walk, id: StateId) -> bool {
         matches!(self.target, Target::Deadlock) && walk.edges(id).is_empty() && !walk.may_end(id)
     }
 
@@ -88,7 +88,7 @@ impl Matcher {
     ///
     /// The search may have been short, or have started late in a behaviour. So the first states of the model are
     /// examined too.
-    pub(super) fn remarks(&mut self, walk: &mut dyn Walk, has_path: bool, budget: &Budget) -> Vec<String> {
+    pub(super) fn remarks(&mut self, walk: &mut Walk, has_path: bool, budget: &Budget) -> Vec<String> {
         let Target::Predicate { predicate, observations } = &mut self.target else { return Vec::new() };
         if has_path {
             observations.forget_numbers();
@@ -110,7 +110,7 @@ impl Matcher {
 }
 
 impl Target {
-    fn of(walk: &mut dyn Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
+    fn of(walk: &mut Walk, from: StateId, goal: &Goal) -> Result<Self, RequestError> {
         match goal {
             Goal::Predicate { text } => {
                 let predicate = Predicate::compile(text).map_err(RequestError::wrong)?;
@@ -133,7 +133,7 @@ impl Target {
 
     /// Returns the goal that a claim's predicate has a value. The default is the opposite of its value in `from`.
     fn claim(
-        walk: &dyn Walk,
+        walk: &Walk,
         from: StateId,
         claim: &str,
         predicate: &str,

@@ -36,32 +36,32 @@ impl Walker {
     pub(super) fn search(
         &mut self,
         shared: &mut WalkGuard<'_>,
-        mut scratch: Box<dyn Walk>,
+        mut scratch: Walk,
         from: StateId,
         matcher: &mut Matcher,
         budget: &Budget,
     ) -> Option<Way> {
         if self.approach.is_none() {
-            self.approach = Approach::to(&***shared, from);
+            self.approach = Approach::to(shared, from);
         }
         let approach = self.approach.as_ref()?;
         let initial = *scratch.initial().get(approach.initial)?;
-        let copied = copy(&***shared, &approach.way, &mut *scratch, initial)?;
+        let copied = copy(shared, &approach.way, &mut scratch, initial)?;
         let start = copied.last().and_then(|(_, edge)| edge.to()).unwrap_or(initial);
 
-        let mut round = Round { space: &mut *scratch, start, matcher: &mut *matcher, budget, steps: 0 };
+        let mut round = Round { space: &mut scratch, start, matcher: &mut *matcher, budget, steps: 0 };
         let found = WalkGuard::unlocked(shared, || round.run(&mut self.walks))?;
 
         // Unequal states may have the same hash, so the copy is judged again.
-        let path = copy(&*scratch, &found, &mut ***shared, from)?;
+        let path = copy(&scratch, &found, shared, from)?;
         let &(before, edge) = path.last()?;
-        if matcher.matches_step(&mut ***shared, before, edge) { Some(path) } else { None }
+        if matcher.matches_step(shared, before, edge) { Some(path) } else { None }
     }
 }
 
 impl Approach {
     /// Returns a path to a state along steps that were explored before.
-    fn to(walk: &dyn Walk, target: StateId) -> Option<Self> {
+    fn to(walk: &Walk, target: StateId) -> Option<Self> {
         let mut breadth = Breadth::from(walk, walk.initial());
         while let Some((place, state)) = breadth.take() {
             if state == target {
@@ -79,7 +79,7 @@ impl Approach {
 }
 
 /// Takes the steps of a path of `source` in `target`, which is another copy of the model, from its state `start`.
-fn copy(source: &dyn Walk, way: &Way, target: &mut dyn Walk, start: StateId) -> Option<Way> {
+fn copy(source: &Walk, way: &Way, target: &mut Walk, start: StateId) -> Option<Way> {
     let mut copied = Vec::new();
     let mut state = start;
     for &(before, original) in way {
@@ -96,7 +96,7 @@ fn copy(source: &dyn Walk, way: &Way, target: &mut dyn Walk, start: StateId) -> 
 
 /// The walks between two rounds of the breadth-first search.
 struct Round<'a> {
-    space: &'a mut dyn Walk,
+    space: &'a mut Walk,
     start: StateId,
     matcher: &'a mut Matcher,
     budget: &'a Budget,

@@ -43,7 +43,7 @@ impl Past {
     /// Chooses a step that changes the state. `divisor` lowers the weight of a step, given its kind and scene.
     pub(crate) fn choose(
         &mut self,
-        walk: &mut dyn Walk,
+        walk: &mut Walk,
         state: StateId,
         rng: &mut SimRng,
         divisor: &mut dyn FnMut(Option<&'static str>, &Scene) -> u64,

@@ -12,7 +12,7 @@ impl LoadedModel {
     /// Searches breadth first for a shortest path from a visited state to a goal.
     pub(crate) fn shortest_path(&self, from: &str, goal: &Goal, budget: &Budget) -> Result<FoundView, RequestError> {
         let mut walk = self.walk();
-        let from = known(&**walk, from)?;
+        let from = known(&walk, from)?;
         shortest_path(&mut walk, from, goal, budget)
     }
 
@@ -25,15 +25,15 @@ impl LoadedModel {
     ) -> Result<FoundView, RequestError> {
         let begun = Instant::now();
         let mut walk = self.walk();
-        let from = known(&**walk, &request.from)?;
+        let from = known(&walk, &request.from)?;
         let earlier = self.unfinished.lock().take_if(|search| options.resume && search.is_for(from, &request.goal));
         let mut search = match earlier {
             Some(search) => search,
-            None => Search::new(&mut **walk, from, &request.goal)?,
+            None => Search::new(&mut walk, from, &request.goal)?,
         };
 
         search.run(&mut walk, &|| self.case.subject.walk(), budget, options.quick);
-        let mut found = search.result(&mut **walk, budget, begun);
+        let mut found = search.result(&mut walk, budget, begun);
 
         // A quick search may have stopped before the first state in which the predicate is defined.
         if let Some(why) = search.error()
@@ -59,8 +59,8 @@ impl LoadedModel {
     /// If the state has not been visited.
     pub fn neighbourhood(&self, around: &str, layers: u8, nodes: usize) -> Result<NeighbourhoodView, RequestError> {
         let mut walk = self.walk();
-        let around = known(&**walk, around)?;
-        Ok(graph::neighbourhood(&mut **walk, around, layers.into(), nodes.clamp(1, MAX_NODES)))
+        let around = known(&walk, around)?;
+        Ok(graph::neighbourhood(&mut walk, around, layers.into(), nodes.clamp(1, MAX_NODES)))
     }
 
     /// The whole graph, states that are alike taken together.
@@ -71,7 +71,7 @@ impl LoadedModel {
         let by = Abstraction::read(by)?;
         let mut walk = self.walk();
         if let Abstraction::Expression(expression) = &by {
-            expression.refuse_unknown(&mut **walk)?;
+            expression.refuse_unknown(&mut walk)?;
         }
         Ok(graph::clusters(&mut walk, &by, budget))
     }

@@ -21,7 +21,7 @@ impl LoadedModel {
     pub(super) fn walk_by(
         &self,
         request: &AskedWalk,
-        mut choose: impl FnMut(&mut dyn Walk, StateId, &mut SimRng) -> Option<Edge>,
+        mut choose: impl FnMut(&mut Walk, StateId, &mut SimRng) -> Option<Edge>,
     ) -> Result<PathView, RequestError> {
         if request.steps > MAX_STEPS {
             return Err(RequestError::Wrong(format!("a walk has at most {MAX_STEPS} steps")));
@@ -29,12 +29,12 @@ impl LoadedModel {
 
         let mut walk = self.walk();
         let mut rng = SimRng::of(request.seed, "walk");
-        let mut partial = PartialPath::from(known(&**walk, &request.from)?);
+        let mut partial = PartialPath::from(known(&walk, &request.from)?);
         while partial.way.len() < request.steps
-            && let Some(edge) = choose(&mut **walk, partial.at, &mut rng)
+            && let Some(edge) = choose(&mut walk, partial.at, &mut rng)
         {
             partial.go(edge);
         }
-        Ok(partial.view(&mut **walk))
+        Ok(partial.view(&mut walk))
     }
 }

@@ -1,7 +1,8 @@
 //! Predicates over a model whose states have a field of each kind.
 
 use super::*;
-use crate::{Space, WalkGuard, find::shortest_path, view::Goal};
+use crate::{WalkGuard, find::shortest_path, view::Goal};
+use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Property};
 use std::time::Duration;
 
@@ -63,7 +64,7 @@ impl Describe for Counter {
 
 fn holds(text: &str) -> Result<bool, String> {
     let predicate = Predicate::compile(text)?;
-    let mut walk = Space::of(Arc::new(Counter));
+    let mut walk = Walk::of(AnyModel::new(Arc::new(Counter)));
     predicate.refuse_unknown(&mut walk).map_err(|refused| refused.to_string())?;
     predicate.holds(&walk, 0, None)
 }
@@ -108,7 +109,7 @@ fn integers_are_exact() {
     assert_eq!(holds("big == 9007199254740992"), Ok(false));
     assert_eq!(holds("big in [9007199254740992]"), Ok(false));
     assert_eq!(holds("least == -9223372036854775808 && string(big) == '9007199254740993'"), Ok(true));
-    let walk = Space::of(Arc::new(Counter));
+    let walk = Walk::of(AnyModel::new(Arc::new(Counter)));
     assert_eq!(Predicate::compile("big").unwrap().key(&walk, 0), "9007199254740993");
 }
 
@@ -140,7 +141,7 @@ fn what_is_undefined_is_named() {
 /// A model may have states of several forms.
 #[test]
 fn a_field_that_some_states_have_can_be_sought() {
-    let walk = parking_lot::Mutex::new(Box::new(Space::of(Arc::new(Counter))) as Box<dyn Walk>);
+    let walk = parking_lot::Mutex::new(Walk::of(AnyModel::new(Arc::new(Counter))));
     let budget = crate::Budget::new(100, Duration::from_mins(1), Arc::default());
     let mut walk: WalkGuard<'_> = walk.lock();
     let found = shortest_path(&mut walk, 0, &Goal::Predicate { text: "last".into() }, &budget).unwrap();

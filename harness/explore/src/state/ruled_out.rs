@@ -21,10 +21,10 @@ impl ExplorerState {
         let last = open.follow_whole(path)?.at;
         let mut constants = Vec::new();
         // States have other names with other constants, so the actions alone must identify the path.
-        let Some((_, scenes)) = follow(&mut **open.walk(), &path.steps).filter(|(state, _)| *state == last) else {
+        let Some((_, scenes)) = follow(&mut open.walk(), &path.steps).filter(|(state, _)| *state == last) else {
             return Ok(RuledOutView { constants });
         };
-        let enabled: BTreeSet<_> = enabled(&mut **open.walk(), last).into_iter().map(|step| step.action).collect();
+        let enabled: BTreeSet<_> = enabled(&mut open.walk(), last).into_iter().map(|step| step.action).collect();
 
         for constant in &self.registry.find(open.case.model)?.constants {
             let mut listed = enabled.clone();
@@ -63,8 +63,8 @@ impl ExplorerState {
         if walk.processes() != open.view.processes {
             return None;
         }
-        let (last, _) = follow(&mut *walk, steps).filter(|(_, followed)| followed == scenes)?;
-        Some(enabled(&mut *walk, last))
+        let (last, _) = follow(&mut walk, steps).filter(|(_, followed)| followed == scenes)?;
+        Some(enabled(&mut walk, last))
     }
 }
 
@@ -81,7 +81,7 @@ fn alternatives(domain: &Domain, current: &Value) -> Vec<String> {
 }
 
 /// Follows steps by their words alone from the first initial state. Returns the last state and the steps' scenes.
-fn follow(walk: &mut dyn Walk, steps: &[AskedStep]) -> Option<(StateId, Vec<Scene>)> {
+fn follow(walk: &mut Walk, steps: &[AskedStep]) -> Option<(StateId, Vec<Scene>)> {
     let mut state = *walk.initial().first()?;
     let mut scenes = Vec::new();
     for step in steps {
@@ -94,7 +94,7 @@ fn follow(walk: &mut dyn Walk, steps: &[AskedStep]) -> Option<(StateId, Vec<Scen
 }
 
 /// Returns the enabled actions that stay within the model's boundary.
-fn enabled(walk: &mut dyn Walk, state: StateId) -> Vec<RuledOutActionView> {
+fn enabled(walk: &mut Walk, state: StateId) -> Vec<RuledOutActionView> {
     let mut actions = Vec::new();
     for &edge in walk.edges(state).iter().filter(|edge| edge.to().is_some()) {
         let (action, kind) = walk.action(state, edge);

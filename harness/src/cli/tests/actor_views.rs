@@ -2,9 +2,9 @@
 
 use super::{Registry, ends, exit};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
-use proofmark_check::state_space::{Space, Walk};
+use proofmark_check::state_space::Walk;
 use proofmark_check::state_text::differences;
-use proofmark_check::{Step, steps_text::UNSTYLED};
+use proofmark_check::{AnyModel, Step, steps_text::UNSTYLED};
 use proofmark_explore::predicate::Predicate;
 use proofmark_vocabulary::{Describe, Fault, Model, Plain, Scene, Value};
 use stateright::Expectation;
@@ -226,14 +226,14 @@ fn a_replay_on_a_changed_model_names_the_fields_and_messages_that_differ() {
 
 #[test]
 fn predicates_name_the_fields_of_actor_models_and_plain_models() {
-    let holds = |walk: &mut dyn Walk, text: &str| {
+    let holds = |walk: &mut Walk, text: &str| {
         let predicate = Predicate::compile(text).unwrap();
         assert!(predicate.refuse_unknown(walk).is_ok(), "{text}");
         assert_eq!(predicate.holds(walk, 0, None), Ok(true), "{text}");
     };
     let sent = r#"actor1 == [] && network.exists(m, m.dst == 1 && m.msg.tag == "Data" && m.msg.number == 1)"#;
-    holds(&mut Space::of(Arc::new(Actors::new(relay()))), sent);
-    holds(&mut Space::of(Arc::new(Plain(relay()))), r#"actor_states[1] == [] && state.contains("Data")"#);
+    holds(&mut Walk::of(AnyModel::new(Arc::new(Actors::new(relay())))), sent);
+    holds(&mut Walk::of(AnyModel::new(Arc::new(Plain(relay())))), r#"actor_states[1] == [] && state.contains("Data")"#);
 }
 
 #[test]
