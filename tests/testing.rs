@@ -2,5 +2,5 @@
 
 #[test]
 fn an_optimised_test_is_recognised() {
-    assert!(proofmark_engine::internal::is_optimised!());
+    assert!(proofmark_engine::is_optimised!());
 }

@@ -6,7 +6,7 @@
 //! | --- | --- |
 //! | use the machine | [`limits`], [`parallel`] |
 //! | judge a test | [`Verdict`], [`exit`], [`gaps`], [`monitors`], [`linearizability`] |
-//! | explain a failure | [`shrink`], [`repeat`], [`symbols`], [`output`], [`text`] |
+//! | explain a failure | [`shrink`], [`failure_file`], [`repeat`], [`symbols`], [`quotes`], [`output`], [`text`] |
 //! | catch the panics of users' code | [`panic_hook`], [`panics`], [`panic_text`] |
 //! | talk to the user during a run | [`progress`], [`terminal`], [`variables`] |
 //! | run a test in a child process | [`process`] |
@@ -17,6 +17,7 @@
 #![forbid(unsafe_code)]
 
 pub mod exit;
+pub mod failure_file;
 pub mod gaps;
 pub mod limits;
 pub mod linearizability;
@@ -28,6 +29,7 @@ pub mod panics;
 pub mod parallel;
 pub mod process;
 pub mod progress;
+pub mod quotes;
 mod reminder;
 pub mod repeat;
 pub mod shrink;

@@ -312,13 +312,21 @@ pub(crate) fn why_not_linearizable<O: Debug, R: Debug>(stuck: &Stuck, history: &
         (Some(operation), None) => format!("{operation:?} (pending)"),
         _ => String::new(),
     };
-    let prefix: Vec<_> = stuck.prefix.iter().map(|&id| describe(id)).collect();
-    let after = if prefix.is_empty() { "at the start".to_owned() } else { format!("after {}", prefix.join(", then ")) };
-    let next = stuck.next.iter().map(|&(id, obstacle)| match obstacle {
-        Obstacle::Refused => format!("{} is impossible", describe(id)),
-        Obstacle::Fruitless => format!("{} is a dead end", describe(id)),
-    });
-    format!("no order of the operations explains the responses: {after}, {}", next.collect::<Vec<_>>().join(", and "))
+    let next = |wanted| stuck.next.iter().filter(|(_, obstacle)| *obstacle == wanted).map(|&(id, _)| id).collect();
+    let title =
+        if stuck.prefix.is_empty() { "impossible as the first operation" } else { "impossible after the order below" };
+    let sections = [
+        (title, next(Obstacle::Refused)),
+        ("the longest valid order", stuck.prefix.clone()),
+        ("could come next, but no valid order continues from there", next(Obstacle::Fruitless)),
+    ];
+
+    let mut lines = vec!["no order of the operations explains the responses".to_owned()];
+    for (title, operations) in sections.into_iter().filter(|(_, operations)| !operations.is_empty()) {
+        lines.push(format!("  {title}:"));
+        lines.extend(operations.into_iter().map(|id| format!("    {}", describe(id))));
+    }
+    lines.join("\n")
 }
 
 /// Whether the model explains a trace.

@@ -1,7 +1,7 @@
 //! The limits and options of a check.
 
-use crate::internal::gaps::Accepted;
-use crate::internal::store::is_valid_name;
+use crate::report::gaps::Accepted;
+use proofmark_base::failure_file::is_valid_name;
 use proofmark_check::{Identity, Options};
 use std::time::Duration;
 

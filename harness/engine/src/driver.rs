@@ -38,19 +38,17 @@
 
 mod closures;
 mod compare;
-mod coverage;
-mod error;
 mod roles;
 
+pub use crate::runs::coverage::Coverage;
+pub use crate::runs::error::{Error, Result};
 pub use compare::{States, Step, Transition};
-pub use coverage::Coverage;
-pub use error::{Error, Result};
 
-use crate::internal::isolation::Journal;
-use crate::internal::link::{Link, child, test};
-use proofmark_base::Reminder;
+use crate::runs::link::{Generator, Link, test};
+use proofmark_base::{Reminder, set_once};
 use std::marker::PhantomData;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A test of code of the type `C` against the model `M`. [`drive!`](crate::drive) makes one.
@@ -184,16 +182,36 @@ impl<M, C> Driver<M, C> {
     /// A gap that the test does not [accept](Self::accept) also causes one of the last two.
     #[track_caller]
     pub fn assert_ok(self) -> Coverage {
-        let link = self.into_link();
-        // The child gets here a second time, and then has a journal.
-        if link.options.child_process && Journal::get().is_none() {
-            return child::run(&link, &|| Self::new(link.clone()).assert_ok());
-        }
-        test::assert_ok(link)
+        test::assert_ok(self.into_link())
     }
 
-    pub(crate) fn into_link(self) -> Link {
+    fn into_link(self) -> Link {
         self.reminder.dismiss();
         self.link
+    }
+}
+
+impl Link {
+    /// Erases the types of a driver.
+    pub fn of<M, C>(driver: Driver<M, C>) -> Self {
+        driver.into_link()
+    }
+
+    /// Gives a driver a source of actions for walks beyond its model's bounds.
+    ///
+    /// # Panics
+    /// If it has one already.
+    #[track_caller]
+    pub fn generate<M, C>(driver: Driver<M, C>, generator: Arc<dyn Generator>) -> Driver<M, C> {
+        let mut link = driver.into_link();
+        set_once(&mut link.roles.generator, "`generate`", generator);
+        Driver::new(link)
+    }
+
+    /// Tells a driver that its model lists no actions, as for `drive_state_machine!`.
+    pub fn without_listed_actions<M, C>(driver: Driver<M, C>) -> Driver<M, C> {
+        let mut link = driver.into_link();
+        link.roles.lacks_listed_actions = true;
+        Driver::new(link)
     }
 }

@@ -1,29 +1,12 @@
 //! Parts for the macros and for the other crates of proofmark. They are not public API.
 
-mod bound;
-pub(crate) mod discovery;
-pub mod environment;
-pub mod explanation;
-pub mod failure;
-pub mod gaps;
-mod given_path;
-pub mod isolation;
-pub mod kind;
-pub mod link;
-pub(crate) mod model_failure;
-mod model_test;
-pub mod page;
-pub mod pool;
-pub mod search;
-pub mod steps;
-pub mod store;
-pub mod verdict;
+pub use crate::kind;
+pub use crate::model::{failure, search};
+pub use crate::report::{environment, explanation, gaps, page, steps, store, verdict};
+pub use crate::runs::{link, pool};
+pub use proofmark_base::failure_file::is_valid_name;
 
-pub use crate::is_optimised;
-pub(crate) use proofmark_base::repeat;
-pub use proofmark_base::{output, set_once};
-
-use crate::Config;
+use crate::config::Config;
 
 /// Keeps the options that name or change the model, and drops those of its search.
 pub fn without_search(config: Config) -> Config {

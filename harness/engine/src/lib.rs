@@ -4,14 +4,37 @@
 //!
 //! Users depend on `proofmark-testing`, which re-exports them beside the other tools. Those tools and the command line
 //! depend on this crate instead.
+//!
+//! The source is divided into groups. Each imports only from those above it, which a test enforces.
+//!
+//! | Group | Content |
+//! | --- | --- |
+//! | `report` | the text, the gaps, the saved file and the page of a failed test |
+//! | `config` | the options of a model's check |
+//! | `summary` | its counts |
+//! | `slow_build` | advice for a search that is not optimised |
+//! | `model` | the test of a model's own properties |
+//! | `runs` | the search that tests code against a model, with its threads and child processes |
+//! | `model_checker` | the typed interface of `checker!` |
+//! | `driver` | the typed interface of `drive!` |
+//! | `kind` | the choice of a search for the model's type |
+//! | `internal` | the parts that the macros and the other tools use |
 
 #![forbid(unsafe_code)]
 
 mod config;
 pub mod driver;
+#[cfg(test)]
+#[path = "../../check/tests/imports.rs"]
+mod imports;
 #[doc(hidden)]
 pub mod internal;
+#[doc(hidden)]
+pub mod kind;
+mod model;
 mod model_checker;
+mod report;
+mod runs;
 mod slow_build;
 mod summary;
 

@@ -1,7 +1,7 @@
 //! The examples and counterexamples of a model, as its own states and actions.
 
-use crate::Summary;
-use crate::internal::discovery::{Discoveries, Discovery};
+use crate::model::discovery::{Discoveries, Discovery};
+use crate::summary::Summary;
 use proofmark_check::internal::{action_of, erase_action, state_of};
 use proofmark_vocabulary::Checkable;
 use stateright::{Model, Path};

@@ -9,8 +9,8 @@ use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::Linked;
 use proofmark_conform::steps::Protocol;
 use proofmark_engine::driver::Driver;
+use proofmark_engine::internal::is_valid_name;
 use proofmark_engine::internal::link;
-use proofmark_engine::internal::store::is_valid_name;
 use proofmark_row::ModelEntry;
 use proofmark_row::internal::Story;
 use proofmark_vocabulary::{
@@ -95,7 +95,7 @@ impl Registry {
     #[track_caller]
     pub(crate) fn erased_driver(mut self, name: &'static str, about: &'static str, build: driver::Build) -> Self {
         self.drivers.push(DriverEntry::new(name, Arc::clone(&build)));
-        self.described(name, about, move || build().model)
+        self.described(name, about, move || build().model().clone())
     }
 
     /// Adds a service: a complete program that is tested from the outside.

@@ -501,7 +501,7 @@ fn show_divergence(out: &mut Output, program: &str, found: &Conformance, diverge
     }
     match &explanation {
         Some((reason, _)) if is_undecided => field("undecided", reason),
-        Some((reason, _)) if found.link == Link::ClientHistories => field("reason", &format::explanation(reason)),
+        Some((reason, _)) if found.link == Link::ClientHistories => field("reason", reason),
         Some((reason, _)) => field("the model", reason),
         None if is_undecided => field("undecided", property),
         None => {}

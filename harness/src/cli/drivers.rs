@@ -13,7 +13,7 @@ use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{Fingerprint, Identity, Options, Progress, Watch};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links;
-use proofmark_engine::internal::link::{Divergence, Link, RunsProgress, Verdict};
+use proofmark_engine::internal::link::{Divergence, Link, RunsProgress};
 use proofmark_export::RunView;
 use proofmark_registry::internal::driver::{self, DriverEntry};
 use proofmark_registry::{InputError, Registry};
@@ -63,22 +63,22 @@ impl<'a> Plan<'a> {
 
     /// Builds a driver with the options of the command line.
     fn link(&self, entry: &DriverEntry, comparison: Comparison, accepted: &Accepted) -> Link {
-        let mut link = entry.link();
-        link.config = link.config.accept(accepted.names());
-        link.options.seed = self.seed.unwrap_or(link.options.seed);
-        if let Some(limit) = self.max_threads {
-            // A driver may have one thread because its runs share a port, so the number is never raised.
-            link.options.threads = link.options.threads.min(limit);
-            link.config = link.config.threads(limit);
-        }
-        let Options { identity, fingerprint, .. } = comparison.apply_to(Options::default());
-        link.config = match (identity, fingerprint) {
-            (Identity::Exact, _) => link.config.exact(),
-            (Identity::Fingerprints, Fingerprint::Bits64) => link.config.fingerprints(),
-            // A driver has no wider fingerprints, and whole states are at least as safe.
-            _ => link.config,
-        };
-        link
+        entry.link().configure(|mut config, options| {
+            config = config.accept(accepted.names());
+            options.seed = self.seed.unwrap_or(options.seed);
+            if let Some(limit) = self.max_threads {
+                // A driver may have one thread because its runs share a port, so the number is never raised.
+                options.threads = options.threads.min(limit);
+                config = config.threads(limit);
+            }
+            let Options { identity, fingerprint, .. } = comparison.apply_to(Options::default());
+            match (identity, fingerprint) {
+                (Identity::Exact, _) => config.exact(),
+                (Identity::Fingerprints, Fingerprint::Bits64) => config.fingerprints(),
+                // A driver has no wider fingerprints, and whole states are at least as safe.
+                _ => config,
+            }
+        })
     }
 }
 
@@ -110,7 +110,7 @@ fn run(
     let mut code = code_of(result.found.verdict);
     if let Some(judgement) = &outcome.model {
         warn_about_comparison(judgement);
-        let is_wrong = matches!(outcome.verdict, Verdict::WrongModel);
+        let is_wrong = outcome.wrong_model().is_some();
         if is_wrong {
             code = judgement.exit_code();
         }
@@ -119,7 +119,7 @@ fn run(
             record_check(session, judgement)?;
         }
     }
-    if let Verdict::Diverges(divergence) = &outcome.verdict {
+    if let Some(divergence) = &outcome.divergence {
         store(session, name, divergence);
     }
     let is_model_cut = outcome.model.as_ref().is_some_and(|judgement| !judgement.complete);

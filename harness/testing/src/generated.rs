@@ -55,7 +55,8 @@ use std::sync::Arc;
 #[doc(hidden)]
 pub mod internal {
     pub use super::state_machine::{Functions, drive};
-    pub use proofmark_engine::internal::{is_optimised, with_build, with_panic_strategy};
+    pub use proofmark_engine::internal::{with_build, with_panic_strategy};
+    pub use proofmark_engine::is_optimised;
 }
 
 /// Adds the method [`generate`](Self::generate) to a [`Driver`].

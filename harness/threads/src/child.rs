@@ -1,15 +1,19 @@
 //! The child process: checks the scenarios of its job, up to the first failure after which it cannot go on.
 
 use crate::coverage::{digest, is_success};
+use crate::diagnosis;
 use crate::execution::{Outcome, Pass, Program, Record};
-use crate::explorer::Trace;
+use crate::explorer::{Extent, Trace};
+use crate::failure::{Failure, Kind};
 use crate::isolate::{self, Exploration};
 use crate::judge::judge;
-use crate::protocol::{self, Extent, Failure, Job, Kind, Report, Skip};
+use crate::output;
+use crate::protocol::{self, Job, Report, Skip};
+use crate::self_test;
 use crate::specification::Specification;
 use crate::test::Test;
 use crate::timeline::Timeline;
-use crate::{diagnosis, output, self_test, value};
+use crate::value;
 use std::process;
 use std::sync::Arc;
 
@@ -20,7 +24,8 @@ pub(crate) fn run(test: &'static Test, identity: &str, job: &Job) -> ! {
         Report { failure: Some(Failure::new(Kind::Unusable, reason)), ..Report::default() }.send();
         process::exit(0);
     }
-    test.explorer.runner.prepare_process(job);
+    let time_left = if job.scenarios.is_empty() { None } else { Some(job.time_left) };
+    test.explorer.runner.prepare_process(&job.weak_exchanges, time_left);
     protocol::exit_with_parent();
     isolate::catch_panics(test.explorer);
     value::never_pause_at(&job.unpaused);

@@ -1,41 +1,19 @@
 //! The result of a search that has found no bug, and its gaps.
 
-use crate::explorer::Strategy;
+use crate::explorer::{Clock, Options, Search, Strategy};
 use crate::gaps::{
     FAILING_OPERATION, LOWERED_PREEMPTIONS, NO_INTERLEAVING, ONE_PROCESSOR, STOPPED_CLOCK, UNCHECKED_WRITE,
     UNFINISHED_OPERATION, UNINTERRUPTED_OPERATION, UNSHARED_VALUE, UNUSED_OPTION,
 };
-use crate::protocol::{Clock, Report, Search, Skip, Summary};
-use crate::test::{Operation, Options, Test};
+use crate::protocol::{Coverage, Report, Skip};
+use crate::test::{Operation, Test};
 use proofmark_base::gaps::Gap;
 use proofmark_check::text::{abridge, all_of, plural};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::fmt::{self, Write as _};
+use std::fmt::Write as _;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
-/// The counts of a test that has passed. `Display` also states its bounds and the results of each operation.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Coverage {
-    /// Number of scenarios that were checked.
-    pub scenarios: u64,
-    /// Number of interleavings that have run, including repeated ones.
-    pub interleavings: u64,
-    /// Number of histories that were judged.
-    pub histories: u64,
-    /// Number of scenarios that were left out because a thread may rightly block for ever.
-    pub skipped: u64,
-    /// A line for each gap that the test has [accepted](crate::Threads::accept).
-    pub reservations: Vec<String>,
-    text: String,
-}
-
-impl fmt::Display for Coverage {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.text)
-    }
-}
-
-impl Summary {
+impl Coverage {
     /// Sums up reports.
     pub(crate) fn of(test: &Test, reports: &[Report]) -> Self {
         let count = |is_counted: fn(&Report) -> bool| reports.iter().filter(|report| is_counted(report)).count();
@@ -108,11 +86,6 @@ impl Summary {
             text: line,
             reservations: Vec::new(),
         }
-    }
-
-    pub(crate) fn into_coverage(self) -> Coverage {
-        let Self { scenarios, interleavings, histories, skipped, text, reservations } = self;
-        Coverage { scenarios, interleavings, histories, skipped, reservations, text }
     }
 }
 

@@ -1,15 +1,19 @@
 //! Tells whether the object or a limit of the explorer has ended an execution, and names the remedy.
 
-use crate::explorer::{Capabilities, STACK_BYTES, Trace};
-use crate::protocol::{Failure, Kind};
+use crate::explorer::{Capabilities, Trace};
+use crate::failure::{Failure, Kind};
 use crate::value;
-use proofmark_base::panic_text::{panic_text, place_of};
+use proofmark_base::panic_text::place_of;
 use proofmark_base::panics::{self, PanicKind};
 use proofmark_base::process::message_of;
-use std::any::Any;
 use std::panic::PanicHookInfo;
 
 pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, capabilities: &Capabilities) -> Failure {
+    // The checks of a `Value` know their verdict.
+    if let Some(failure) = panic.payload().downcast_ref::<Failure>() {
+        return failure.clone();
+    }
+
     let message = message_of(panic);
     let place = place_of(panic);
     match panics::evidence_of(&message) {
@@ -32,28 +36,8 @@ pub(crate) fn of_panic(panic: &PanicHookInfo<'_>, capabilities: &Capabilities) -
              `without_drop`, or use shuttle.\nIf there is no such `send`, the object leaks the receiver.",
         ),
         PanicKind::Wrong(panics::LEAKS) => Failure::new(Kind::Leak, message),
-        PanicKind::Wrong(_) if message.starts_with(value::LEAKED) => Failure::new(
-            Kind::Leak,
-            format!("{message}\nIf it defers drops, as with epochs, pass `call.number()` instead of `call.value()`."),
-        ),
         PanicKind::Wrong(_) => of_assertion(&message, &place, capabilities),
     }
-}
-
-/// Explains an unwinding that has bypassed the panic hook. loom's coroutines report a stack overflow in that way.
-pub(crate) fn of_unwinding(payload: &(dyn Any + Send)) -> Failure {
-    if let Some(text) = panic_text(payload) {
-        return Failure::new(Kind::Panic, text);
-    }
-    Failure::new(Kind::Incomplete, format!("{} A call of `resume_unwind` has the same effect.", stack_overflow()))
-}
-
-/// Describes an overflow of a coroutine's stack, with its remedy.
-pub(crate) fn stack_overflow() -> String {
-    let size = STACK_BYTES >> 10;
-    format!(
-        "a thread overflows its stack of {size} KiB. Look for endless recursion, and keep large values on the heap."
-    )
 }
 
 /// Blames our own pause in a write, if there is one. Its thread may hold a lock or a thread-local of std, which the
@@ -115,9 +99,7 @@ fn of_deadlock(message: &str, place: &str) -> Failure {
 fn of_assertion(message: &str, place: &str, capabilities: &Capabilities) -> Failure {
     let says = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
     let text = format!("{message} ({place})");
-    if message.starts_with(value::OVERLAP) {
-        Failure::new(Kind::Race, text)
-    } else if says(&["invalid internal loom state"]) && place.contains("rwlock.rs") {
+    if says(&["invalid internal loom state"]) && place.contains("rwlock.rs") {
         let text = "loom cannot model a thread that holds two read locks of one `RwLock`. Release the first, since \
                     std's lock can deadlock there if a writer waits.";
         Failure::new(Kind::Incomplete, text)

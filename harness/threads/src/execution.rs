@@ -1,12 +1,12 @@
 //! Runs a scenario once, and records its history.
 
 use crate::executor::{Executor, poll};
-use crate::explorer::{Explorer, Task, visible};
-use crate::protocol::Purpose;
+use crate::explorer::{Explorer, Purpose, Task, visible};
 use crate::scenario::{Mode, Scenario, Step};
 use crate::schedule::Schedule;
 use crate::test::{Body, Handle, Operation, Test};
-use crate::{Call, lock, value};
+use crate::value::{self, Call};
+use proofmark_base::lock;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};

@@ -4,8 +4,8 @@
 //! finished. Its bookkeeping is invisible to explorers: only a wakeup synchronises threads.
 
 use crate::explorer::{Explorer, Signal, hide, visible};
-use crate::lock;
 use crate::test::Response;
+use proofmark_base::lock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};

@@ -9,6 +9,9 @@
 //! | [`Runner`] | runs the threads, and chooses their interleavings |
 //! | [`Tracer`] | tells what has happened in an execution |
 //! | [`SelfTest`] | shows that the explorer works in this build |
+//!
+//! Explorers do not see the mutexes of the standard library in our own code. Some run all their threads on one real
+//! thread, so a mutex that threads share must not be held where they can switch.
 
 /// Defines `Counter`, a [`Signal`] that is made of the `Mutex` and the `Condvar` in scope.
 macro_rules! define_counter {
@@ -43,6 +46,7 @@ mod frames;
 mod loom;
 #[cfg(feature = "loom")]
 mod loom_log;
+mod options;
 mod real;
 mod runner;
 #[cfg(feature = "scheduler")]
@@ -51,14 +55,18 @@ mod self_test;
 #[cfg(feature = "shuttle")]
 mod shuttle;
 mod tracer;
+pub(crate) mod worker;
 
 #[cfg(feature = "loom")]
 pub(crate) use self::loom::LOOM;
 #[cfg(feature = "shuttle")]
 pub(crate) use self::shuttle::SHUTTLE;
 pub(crate) use capabilities::{Capabilities, RaceCheck, Strategy};
+pub(crate) use options::Options;
+#[cfg(all(test, feature = "shuttle"))]
+pub(crate) use real::PAUSE;
 pub(crate) use real::REAL;
-pub(crate) use runner::{Body, Cell, Plan, Runner, STACK_BYTES, Signal, Task};
+pub(crate) use runner::{Body, Cell, Clock, Extent, Plan, Purpose, Runner, STACK_BYTES, Search, Signal, Task};
 #[cfg(feature = "scheduler")]
 pub(crate) use scheduler::SCHEDULER;
 pub(crate) use self_test::{Probe, Sample, SelfTest, probe};

@@ -1,6 +1,6 @@
 //! The distinct failures of a search that continues after the first.
 
-use crate::protocol::{Failure, Kind};
+use crate::failure::{Failure, Kind};
 use crate::scenario::Scenario;
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ impl Findings {
         let mut worst = failures.next()?;
         for failure in failures {
             worst.text = format!("{}\n\nIt also {}: {}", worst.text, failure.kind.verdict(), failure.text);
-            worst.is_saved |= failure.is_saved;
+            worst.written = worst.written.max(failure.written);
         }
         if has_wrong_result {
             worst.text += "\n\nIf a wrong result is harmless, as a cache miss may be, add `without_result_check()` \

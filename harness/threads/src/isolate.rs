@@ -2,24 +2,26 @@
 //!
 //! Unwinding through an explorer may abort the process, so a thread that panics never leaves the panic hook.
 
+use crate::diagnosis;
 use crate::execution::{Log, Pass, Program, Record};
-use crate::explorer::{self, Explorer, Plan, RaceCheck};
+use crate::explorer::worker::{Worker, abandon};
+use crate::explorer::{self, Explorer, Extent, Options, Plan, RaceCheck};
+use crate::failure::{Failure, Kind};
 use crate::gaps::UNCHECKED_WRITE;
-use crate::protocol::{Extent, Failure, Kind, Report};
+use crate::output;
+use crate::protocol::Report;
 use crate::schedule::Schedule;
-use crate::test::{Options, Test};
-use crate::{diagnosis, lock, output, value};
+use crate::test::Test;
+use crate::value;
+use proofmark_base::lock;
 use proofmark_base::panic_text::panic_text;
-use proofmark_base::process::park_forever;
 use proofmark_check::memory;
 use proofmark_check::text::{bytes, duration};
 use std::collections::{BTreeSet, HashMap};
-use std::panic::{self, AssertUnwindSafe};
-use std::sync::mpsc::{self, Receiver, Sender};
+use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::thread::JoinHandle;
 use std::time::Duration;
-use std::{mem, process, thread};
+use std::{mem, panic, process, thread};
 
 /// The result of one pass over a program.
 #[derive(Default)]
@@ -71,51 +73,6 @@ pub(crate) fn catch_panics(explorer: &'static Explorer) {
         explorer.tracer.trace_panic();
         abandon(failure);
     }));
-}
-
-/// Ends the current exploration with a failure. The calling thread never runs again.
-pub(crate) fn abandon(failure: Failure) -> ! {
-    let _hidden = explorer::hide();
-    report(failure);
-    park_forever()
-}
-
-/// Ends the current exploration with a failure. None of its threads may go on.
-pub(crate) fn report(failure: Failure) {
-    if let Some(end) = &*lock(&END) {
-        let _ = end.send(Err(failure));
-    }
-}
-
-/// Calls a function that uses an explorer, and returns its result or the meaning of its panic.
-pub(crate) fn catch<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> Result<R, Failure> {
-    let worker = Worker::start(work);
-    worker.ended.recv().expect("`END` keeps a sender")?;
-    Ok(worker.result())
-}
-
-/// A thread that uses an explorer.
-struct Worker<R> {
-    thread: JoinHandle<()>,
-    ended: Receiver<Result<(), Failure>>,
-    result: Receiver<R>,
-}
-
-impl<R: Send + 'static> Worker<R> {
-    fn start(work: impl FnOnce() -> R + Send + 'static) -> Self {
-        let (end, ended) = mpsc::channel();
-        let (finish, result) = mpsc::channel();
-        *lock(&END) = Some(end.clone());
-        let thread = thread::spawn(move || {
-            let outcome = panic::catch_unwind(AssertUnwindSafe(work)).map(|result| _ = finish.send(result));
-            let _ = end.send(outcome.map_err(|payload| diagnosis::of_unwinding(&*payload)));
-        });
-        Self { thread, ended, result }
-    }
-
-    fn result(&self) -> R {
-        self.result.recv().expect("the result is sent before the end")
-    }
 }
 
 /// Runs a program in all interleavings. The explorer traces the execution with the number `traced`.
@@ -271,9 +228,6 @@ fn finish_execution(program: &Program, shared: &Mutex<Exploration>) {
         }
     }
 }
-
-/// Receives the end of the current exploration.
-static END: Mutex<Option<Sender<Result<(), Failure>>>> = Mutex::new(None);
 
 /// A hang needs several checks without progress, so that a process that was suspended is not taken for one.
 const MIN_CHECKS_PER_TIMEOUT: u32 = 10;

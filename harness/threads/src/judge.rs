@@ -1,9 +1,9 @@
 //! Judges the history of one execution with the linearizability checker.
 
 use crate::execution::{Outcome, Pass, Record};
-use crate::protocol::{Failure, Kind};
+use crate::failure::{Failure, Kind};
+use crate::rows;
 use crate::specification::{Effect, Specification, State};
-use crate::timeline;
 use proofmark_base::linearizability::{History, Linearizability, OperationId, Sequential, Stuck, linearize};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -230,7 +230,7 @@ impl Judge<'_> {
     fn check_each_response(&self) -> Result<(), Failure> {
         for record in self.finished.iter().filter(|record| self.thread(record).is_some()) {
             if self.order(&self.history(Responses::Of(record.call)))?.is_err() {
-                let call = timeline::call(&self.specification.program, record);
+                let call = rows::call(&self.specification.program, record);
                 let text = format!(
                     "no order of the calls can explain `{call}`, so a `Release` or an `Acquire` may be missing"
                 );
@@ -305,11 +305,8 @@ impl Judge<'_> {
                     "the specification does not allow it".to_owned()
                 }
             };
-            let _ = write!(
-                text,
-                "\n  `{}` cannot come next: {reason}",
-                timeline::call(&self.specification.program, record)
-            );
+            let _ =
+                write!(text, "\n  `{}` cannot come next: {reason}", rows::call(&self.specification.program, record));
             blamed.insert(record.call, reason);
         }
         if has_fields {
@@ -371,7 +368,7 @@ impl Judge<'_> {
         for event in order.iter().filter_map(|&id| history.operation(id)) {
             state = self.after(&state, event, Some(&())).expect("a specification is deterministic");
             if let Event::Call(index) = *event {
-                calls.push(timeline::call(&self.specification.program, self.finished[index]));
+                calls.push(rows::call(&self.specification.program, self.finished[index]));
             }
         }
         (state.0, if calls.is_empty() { "(none)".to_owned() } else { calls.join(", ") })

@@ -1,9 +1,10 @@
 //! Runs a job in a child process, and explains the end of one that sends too few reports.
 
-use crate::diagnosis;
 use crate::execution::Program;
+use crate::explorer::worker;
+use crate::failure::{Failure, Kind};
 use crate::output::Parts;
-use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Failure, Job, Kind, Report};
+use crate::protocol::{CANNOT_REPORT, CHILD_VARIABLE, Job, Report};
 use crate::test::Test;
 use crate::timeline::Timeline;
 use proofmark_base::process::{self, Termination};
@@ -92,7 +93,7 @@ impl Child {
         let timeline = Timeline::of_program(&Program::new(test, scenario, job.purpose));
         // shuttle's coroutines have a guard page, but no handler that names an overflow.
         let may_overflow = test.capabilities().shares_thread() && why.contains("SIGSEGV");
-        let why = if may_overflow { format!("{why}\nPerhaps {}", diagnosis::stack_overflow()) } else { why };
+        let why = if may_overflow { format!("{why}\nPerhaps {}", worker::stack_overflow()) } else { why };
         Failure::new(Kind::Abort, why).with_timeline(timeline)
     }
 }

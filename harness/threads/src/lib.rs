@@ -58,6 +58,42 @@
 //!   one.
 //! - loom and shuttle switch threads only at their own types. Only loom has weak memory, and it treats `SeqCst`
 //!   accesses as `AcqRel`, which can raise false alarms.
+//!
+//! # Source
+//! Each module imports only from those above it, which a test enforces.
+//!
+//! | Module | Content |
+//! | --- | --- |
+//! | `gaps` | the kinds of gaps |
+//! | `schedule` | the decisions that repeat an interleaving |
+//! | `output` | the output of one execution |
+//! | `timeline` | an execution as a table |
+//! | `failure` | a scenario that has not passed |
+//! | `explorer` | the four ways to run threads, and their options |
+//! | `value` | the arguments that detect races and leaks |
+//! | `diagnosis` | the meaning of a panic |
+//! | `test` | a test without its types |
+//! | `scenario` | the calls before, in and after the threads |
+//! | `generate` | all small scenarios, and random ones |
+//! | `executor` | the futures of an execution |
+//! | `execution` | one run of a scenario, and its history |
+//! | `rows` | the timeline of such a run |
+//! | `protocol` | the messages between a test and its child processes |
+//! | `isolate` | all interleavings of a scenario, on a thread that can be abandoned |
+//! | `specification` | the right results |
+//! | `judge` | the linearizability of a history |
+//! | `self_test` | the test of an explorer |
+//! | `coverage` | the counts and the gaps of a search |
+//! | `child` | the child process |
+//! | `launch` | its start and its end |
+//! | `shrinking` | a smaller scenario with the same failure |
+//! | `findings` | the distinct failures of a search |
+//! | `pin` | the saved failures |
+//! | `page` | the page of a failure |
+//! | `report` | its text and its files |
+//! | `search` | the test's own process |
+//! | `builder` | the user's interface |
+//! | `tests` | the tests that forge values |
 
 #![forbid(unsafe_code)]
 
@@ -68,6 +104,7 @@ mod diagnosis;
 mod execution;
 mod executor;
 mod explorer;
+mod failure;
 mod findings;
 mod gaps;
 mod generate;
@@ -79,6 +116,7 @@ mod page;
 mod pin;
 mod protocol;
 mod report;
+mod rows;
 mod scenario;
 mod schedule;
 mod search;
@@ -86,12 +124,14 @@ mod self_test;
 mod shrinking;
 mod specification;
 mod test;
+#[cfg(all(test, feature = "shuttle"))]
+mod tests;
 mod timeline;
 mod value;
 
 pub use builder::Threads;
-pub use coverage::Coverage;
 pub use proofmark_base::linearizability::Sequential;
+pub use protocol::Coverage;
 pub use value::{Call, Value};
 
 /// The items that only proofmark's own crates use.
@@ -99,7 +139,3 @@ pub use value::{Call, Value};
 pub mod internal {
     pub use crate::gaps::KINDS;
 }
-
-// Explorers do not see the mutexes of the standard library. They run all their threads on one real thread, so a mutex that
-// threads share must not be held where they can switch.
-use proofmark_base::lock;

@@ -3,7 +3,6 @@
 //! A child process runs many executions, and learns only afterwards which of them has failed. So it writes a separator
 //! before each, and its parent keeps the parts between them. Both of the child's streams share one pipe.
 
-use crate::protocol::duplicate;
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read, Write as _};
@@ -84,6 +83,16 @@ impl Parts {
             self.bytes -= part.len();
         }
     }
+}
+
+#[cfg(not(windows))]
+pub(crate) fn duplicate(stream: impl std::os::fd::AsFd) -> io::Result<File> {
+    stream.as_fd().try_clone_to_owned().map(File::from)
+}
+
+#[cfg(windows)]
+pub(crate) fn duplicate(stream: impl std::os::windows::io::AsHandle) -> io::Result<File> {
+    stream.as_handle().try_clone_to_owned().map(File::from)
 }
 
 static EXECUTIONS: AtomicU64 = AtomicU64::new(0);

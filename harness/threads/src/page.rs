@@ -1,12 +1,13 @@
 //! The page of a failure: a lane for each thread, beside the code at which they switch.
 
-use crate::protocol::{Failure, Kind};
+use crate::failure::{Failure, Kind};
 use crate::test::Test;
 use crate::timeline::{Content, Row, Timeline};
 use proofmark_base::panic_text::line_in;
+use proofmark_base::quotes::around;
 use proofmark_base::repeat::Repeat;
-use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step, read_source};
-use std::collections::{BTreeMap, BTreeSet};
+use proofmark_engine::internal::page::{Page, Place, Scene, Section, Step};
+use std::collections::BTreeMap;
 
 pub(crate) fn of(test: &Test, name: &str, scenario: &str, failure: &Failure) -> Page {
     let (first_line, explanation) = failure.text.split_once('\n').unwrap_or((&failure.text, ""));
@@ -77,7 +78,11 @@ fn code_sections(places: &[String]) -> Vec<Section> {
         }
     }
 
-    let mut sections: Vec<_> = files.iter().filter_map(|(file, labels)| excerpt(file, labels)).collect();
+    let quote = |(file, labels): (&&str, _)| {
+        let title = format!("Switches in {}", file.trim_start_matches("./"));
+        Some(Section { title, text: around(file, labels, LINES_BEFORE)? })
+    };
+    let mut sections: Vec<_> = files.iter().filter_map(quote).collect();
     if !places.is_empty() {
         let lines: Vec<_> = (1..).zip(places).map(|(number, place)| format!("[{number}] {place}")).collect();
         sections.push(Section { title: "Places".to_owned(), text: lines.join("\n") });
@@ -91,31 +96,4 @@ fn source_line(place: &str) -> Option<(&str, usize)> {
     line_in(rest.split(", called by ").next()?)
 }
 
-/// Returns the numbered lines around those that have labels.
-fn excerpt(file: &str, labels: &BTreeMap<usize, String>) -> Option<Section> {
-    let source = read_source(file)?;
-    let lines: Vec<_> = source.lines().collect();
-
-    let mut shown = BTreeSet::new();
-    for &line in labels.keys().filter(|line| (1..=lines.len()).contains(line)) {
-        let earliest = line.saturating_sub(LINES_BEFORE).max(1);
-        let start_of_function = (earliest..=line).rfind(|number| lines[number - 1].contains("fn "));
-        shown.extend(start_of_function.unwrap_or(earliest)..=(line + LINES_AFTER).min(lines.len()));
-    }
-
-    let code = || shown.iter().map(|number| lines[number - 1]).filter(|line| !line.trim().is_empty());
-    let margin = code().map(|line| line.len() - line.trim_start_matches([' ', '\t']).len()).min()?;
-    let width = labels.values().map(String::len).max().unwrap_or(0);
-    let mut text = Vec::new();
-    for &number in &shown {
-        if !text.is_empty() && !shown.contains(&(number - 1)) {
-            text.push("…".to_owned());
-        }
-        let label = labels.get(&number).map_or("", String::as_str);
-        text.push(format!("{label:width$} {number:>3}  {}", lines[number - 1].get(margin..).unwrap_or_default()));
-    }
-    Some(Section { title: format!("Switches in {}", file.trim_start_matches("./")), text: text.join("\n") })
-}
-
 const LINES_BEFORE: usize = 8;
-const LINES_AFTER: usize = 2;

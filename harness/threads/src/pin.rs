@@ -3,9 +3,9 @@
 //! A file is a counterexample of the kind `threads`, whose steps are the rows of the report. Only its
 //! [`ThreadsRun`] and the name of its test are read again.
 
-use crate::protocol::Failure;
+use crate::failure::Failure;
 use crate::scenario::{PinError, Scenario};
-use crate::test::Test;
+use crate::test::{Pin, Test};
 use proofmark_check::counterexample_file::{self, Run, Saved, ThreadsRun};
 use proofmark_check::{Counterexample, Options, Step};
 use proofmark_engine::internal::page::Value;
@@ -13,13 +13,7 @@ use proofmark_engine::internal::search::request;
 use proofmark_engine::internal::store::read_pin;
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
-use std::path::{Path, PathBuf};
-
-/// A pin, as the test states it.
-pub(crate) enum Pin {
-    Text(String),
-    File(PathBuf),
-}
+use std::path::Path;
 
 /// A pin that fits the test.
 pub(crate) struct Pinned {

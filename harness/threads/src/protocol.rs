@@ -4,24 +4,24 @@
 //! are killed. The child gets it as its standard input. It starts with the job, and the child appends a newline when it
 //! reaches the check, and then its reports.
 
-use crate::output::PROBE;
+use crate::explorer::{Extent, Purpose};
+use crate::failure::{Failure, Kind};
+use crate::output::{PROBE, duplicate};
 use crate::scenario::Scenario;
-use crate::schedule::Schedule;
-use crate::timeline::Timeline;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
 use std::ops::Range;
 use std::time::Duration;
-use std::{env, process, thread};
+use std::{env, fmt, process, thread};
 
 /// The work of a child process.
 #[derive(Clone, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(crate) struct Job {
     /// The results of the test's earlier checks, which the child repeats without running them.
-    pub earlier: Vec<Result<Summary, String>>,
+    pub earlier: Vec<Result<Coverage, String>>,
     /// The place and the operations of the check, by which the child verifies that it has reached the same one.
     pub check: String,
     /// Without any scenario, the child tests the explorer instead, and sends one report.
@@ -47,58 +47,26 @@ pub(crate) struct Job {
     pub ignores_races: bool,
 }
 
-/// The reason for which a scenario runs. It decides the scheduler's effort.
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Purpose {
-    Search,
-    Pin,
-    /// Only the scenario's schedule runs.
-    Replay,
-}
-
-/// The part of a scenario's interleavings that has run.
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
-pub(crate) struct Extent {
-    /// Whether loom's bound on preemptions was lowered to 1.
-    pub has_lower_bound: bool,
-    pub search: Option<Search>,
-    /// Whether the scenario's schedule has a decision that the code never reaches.
-    pub has_stale_schedule: bool,
-    /// Whether the scheduler has stopped at the `time_limit`.
-    pub is_late: bool,
-    pub clock: Clock,
-}
-
-/// The object's use of the scheduler's clock. Of several executions, the highest counts.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Clock {
-    #[default]
-    Unread,
-    Still,
-    Advanced,
-}
-
-/// The search that the scheduler has finished.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Search {
-    Random,
-    /// The search was meant to be systematic, but the code took other steps under the same schedule.
-    Unrepeatable,
-    Systematic {
-        preemptions: usize,
-    },
-}
-
-/// The result of a check that has passed.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Summary {
+/// The counts of a test that has passed. `Display` also states its bounds and the results of each operation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    /// Number of scenarios that were checked.
     pub scenarios: u64,
+    /// Number of interleavings that have run, including repeated ones.
     pub interleavings: u64,
+    /// Number of histories that were judged.
     pub histories: u64,
+    /// Number of scenarios that were left out because a thread may rightly block for ever.
     pub skipped: u64,
-    pub text: String,
-    /// A line for each gap that the test has accepted.
+    /// A line for each gap that the test has [accepted](crate::Threads::accept).
     pub reservations: Vec<String>,
+    pub(crate) text: String,
+}
+
+impl fmt::Display for Coverage {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.text)
+    }
 }
 
 /// The result of one scenario, or of the self-test.
@@ -137,61 +105,6 @@ pub(crate) enum Skip {
     Redundant,
     /// A thread may rightly block for ever, after which no explorer can continue.
     Blocks,
-}
-
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Failure {
-    pub kind: Kind,
-    pub text: String,
-    pub evidence: Box<Evidence>,
-    /// The schedule of the failing execution.
-    pub schedule: Option<Schedule>,
-    /// The place of a panic, the lines at which a traced execution has switched threads, or else the operations to blame.
-    /// They tell one bug from another of its kind.
-    pub causes: BTreeSet<String>,
-    /// The place of a write whose pause has caused the failure. The search then starts again without that pause.
-    pub blocking_write: Option<String>,
-    /// Whether the text names a saved file, which the user can pin.
-    pub is_saved: bool,
-    /// Whether the text says that the explorer's threads share their thread-locals.
-    pub blames_thread_locals: bool,
-}
-
-/// The facts about a failing execution that its report and its page show.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Evidence {
-    /// Number of the execution in its pass.
-    pub execution: Option<u64>,
-    /// Its number among all of its process.
-    pub part_of_output: Option<u64>,
-    /// The text that it has printed, if the job records that.
-    pub output: String,
-    pub timeline: Option<Timeline>,
-    /// The calls to which the failure is due, each with a few words that say why.
-    pub blamed: BTreeMap<usize, String>,
-    /// The file, line and column of a panic.
-    pub place: Option<String>,
-}
-
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Kind {
-    NotLinearizable,
-    Race,
-    LostWakeup,
-    Deadlock,
-    /// All threads are blocked, but one waits with a timeout, which the explorer ignores.
-    TimedWait,
-    Leak,
-    Panic,
-    Abort,
-    Hang,
-    /// The failure proves no bug, but its schedule is worth showing, as for threads that seem to run for ever.
-    Undecided,
-    Incomplete,
-    /// The trace shows that the explorer has caused the failure.
-    Unmodelled,
-    Vacuous,
-    Unusable,
 }
 
 impl Job {
@@ -242,103 +155,6 @@ impl Report {
     }
 }
 
-impl Failure {
-    pub(crate) fn new(kind: Kind, text: impl Into<String>) -> Self {
-        Self {
-            kind,
-            text: text.into(),
-            evidence: Box::default(),
-            schedule: None,
-            causes: BTreeSet::new(),
-            blocking_write: None,
-            is_saved: false,
-            blames_thread_locals: false,
-        }
-    }
-
-    pub(crate) fn timeout() -> Self {
-        Self::new(Kind::Incomplete, "the search has reached its `time_limit`")
-    }
-
-    /// Returns the text, followed by the table of the execution.
-    pub(crate) fn with_table(&self) -> String {
-        match &self.evidence.timeline {
-            Some(timeline) => format!("{}\n\n{}", self.text, timeline.table()),
-            None => self.text.clone(),
-        }
-    }
-
-    pub(crate) fn blaming(mut self, calls: BTreeMap<usize, String>) -> Self {
-        self.evidence.blamed = calls;
-        self
-    }
-
-    pub(crate) fn with_timeline(mut self, timeline: Timeline) -> Self {
-        self.evidence.timeline = Some(timeline);
-        self
-    }
-
-    pub(crate) fn caused_by(self, causes: impl IntoIterator<Item = String>) -> Self {
-        Self { causes: causes.into_iter().collect(), ..self }
-    }
-}
-
-impl Kind {
-    pub(crate) fn verdict(self) -> &'static str {
-        match self {
-            Kind::NotLinearizable => "is not linearizable",
-            Kind::Race => "has a data race",
-            Kind::LostWakeup => "loses a wakeup",
-            Kind::Deadlock => "deadlocks",
-            Kind::Leak => "leaks",
-            Kind::Panic => "panics",
-            Kind::Abort => "aborts",
-            Kind::Hang | Kind::Undecided | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled => "is incomplete",
-            Kind::Vacuous => "is vacuous",
-            Kind::Unusable => "cannot run",
-        }
-    }
-
-    /// Returns the name of the broken rule, for a saved file.
-    pub(crate) fn rule(self) -> &'static str {
-        match self {
-            Kind::NotLinearizable => "linearizability",
-            Kind::Race => "no data race",
-            Kind::LostWakeup => "no lost wakeup",
-            Kind::Deadlock => "no deadlock",
-            Kind::Leak => "no leak",
-            Kind::Panic => "no panic",
-            Kind::Abort => "no abort",
-            Kind::Hang => "no hang",
-            _ => "a result for each scenario",
-        }
-    }
-
-    /// Returns the place of a failure in a report that has several. The worst have the lowest.
-    pub(crate) fn rank(self) -> u8 {
-        match self {
-            Kind::Abort | Kind::Race | Kind::Panic => 0,
-            Kind::Deadlock | Kind::LostWakeup => 1,
-            Kind::Leak => 2,
-            Kind::NotLinearizable => 3,
-            _ => 4,
-        }
-    }
-
-    /// Returns whether a failure is hardly ever intended, unlike a wrong result or a deferred drop.
-    pub(crate) fn is_severe(self) -> bool {
-        self.rank() < Kind::Leak.rank()
-    }
-
-    /// Returns whether a failure is shrunk and gets a pin.
-    pub(crate) fn is_bug(self) -> bool {
-        !matches!(
-            self,
-            Kind::Hang | Kind::Incomplete | Kind::TimedWait | Kind::Unmodelled | Kind::Vacuous | Kind::Unusable
-        )
-    }
-}
-
 /// Ends this child process once its parent has died, which closes the pipe of the standard output.
 pub(crate) fn exit_with_parent() {
     // An abandoned thread may hold the lock of `Stdout`.
@@ -360,16 +176,6 @@ fn append(text: &str) {
         eprintln!("cannot write a report in {}: {error}", env::temp_dir().display());
         process::exit(CANNOT_REPORT);
     }
-}
-
-#[cfg(not(windows))]
-pub(crate) fn duplicate(stream: impl std::os::fd::AsFd) -> io::Result<File> {
-    stream.as_fd().try_clone_to_owned().map(File::from)
-}
-
-#[cfg(windows)]
-pub(crate) fn duplicate(stream: impl std::os::windows::io::AsHandle) -> io::Result<File> {
-    stream.as_handle().try_clone_to_owned().map(File::from)
 }
 
 /// The environment variable that makes a process a child.

@@ -1,9 +1,10 @@
 //! Completes the report of a failed scenario, and writes its files.
 
-use crate::protocol::Failure;
+use crate::failure::Failure;
+use crate::page;
+use crate::pin;
 use crate::scenario::Scenario;
 use crate::test::Test;
-use crate::{page, pin};
 use proofmark_engine::internal::page::Files;
 use std::path::Path;
 
@@ -23,7 +24,7 @@ impl Reporter<'_> {
         let text = scenario.text(self.test);
         let files = self.save(scenario, &failure);
         let text = format!("{}\nscenario: {text:?}\n{}", failure.with_table(), files.lines);
-        Failure { text, is_saved: files.is_saved, ..failure }
+        Failure { text, written: files.written, ..failure }
     }
 
     /// Writes the page and the file of a failure. Call it on the test's own thread.

@@ -1,20 +1,26 @@
 //! The test's own process: hands scenarios to child processes, and gives the verdict.
 
+use crate::child;
 use crate::coverage::{gap_of_interleavings, gaps_of_explorer, gaps_of_operations, has_interleaved};
+use crate::explorer::Purpose;
+use crate::failure::{Failure, Kind};
 use crate::findings::Findings;
+use crate::generate;
+use crate::launch;
 use crate::pin::{self, Pinned};
-use crate::protocol::{Failure, Job, Kind, Purpose, Report, Summary};
+use crate::protocol::{Coverage, Job, Report};
 use crate::report::Reporter;
 use crate::scenario::{PinError, Scenario};
+use crate::self_test;
 use crate::shrinking::Shrinker;
 use crate::test::{Body, Test};
-use crate::{Coverage, child, generate, launch, lock, self_test};
 use proofmark_base::gaps::{Gap, Refusal};
+use proofmark_base::lock;
 use proofmark_base::progress::{self, Pace};
 use proofmark_base::{Verdict, output, parallel};
 use proofmark_check::text::plural;
 use proofmark_engine::internal::environment::Environment;
-use proofmark_engine::internal::page::with_pin_advice;
+use proofmark_engine::internal::page::{Written, with_pin_advice};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -26,7 +32,7 @@ use std::time::{Duration, Instant};
 
 thread_local! {
     /// The results of the checks of the test on this thread.
-    static EARLIER: RefCell<Vec<Result<Summary, String>>> = const { RefCell::new(Vec::new()) };
+    static EARLIER: RefCell<Vec<Result<Coverage, String>>> = const { RefCell::new(Vec::new()) };
 }
 
 #[track_caller]
@@ -50,7 +56,7 @@ pub(crate) fn run(test: Test) -> Coverage {
     match result {
         Ok(summary) => {
             println!("{name} is ok: {}", summary.text);
-            summary.into_coverage()
+            summary
         }
         Err(message) => panic!("{message}"),
     }
@@ -60,8 +66,8 @@ fn search(
     test: &'static mut Test,
     name: &str,
     identity: String,
-    earlier: Vec<Result<Summary, String>>,
-) -> Result<Summary, Failure> {
+    earlier: Vec<Result<Coverage, String>>,
+) -> Result<Coverage, Failure> {
     // Searches take turns, since each uses all processors.
     static TURN: Mutex<()> = Mutex::new(());
 
@@ -91,14 +97,14 @@ fn describe(name: &str, failure: &Failure) -> String {
     if !failure.evidence.output.is_empty() {
         output::marked(|| println!("{}", failure.evidence.output.trim_end_matches('\n')));
     }
-    with_pin_advice(format!("{name} {}: {}", failure.kind.verdict(), failure.text), failure.is_saved)
+    with_pin_advice(format!("{name} {}: {}", failure.kind.verdict(), failure.text), failure.written)
 }
 
 struct Search<'a> {
     test: &'static Test,
     name: &'a str,
     identity: String,
-    earlier: Vec<Result<Summary, String>>,
+    earlier: Vec<Result<Coverage, String>>,
     environment: Environment,
     /// The places of the writes whose pauses have blocked all threads.
     unpaused: Vec<String>,
@@ -120,7 +126,7 @@ struct Progress {
 }
 
 impl Search<'_> {
-    fn run(&mut self) -> Result<Summary, Failure> {
+    fn run(&mut self) -> Result<Coverage, Failure> {
         let self_test = self.test_explorer();
         // At the `time_limit`, the search itself reports how far it has come.
         if let Some(failure) = self_test.failure
@@ -136,7 +142,7 @@ impl Search<'_> {
         }
 
         if self_test.lacks_log {
-            let (Ok(Summary { text, .. }) | Err(Failure { text, .. })) = &mut result;
+            let (Ok(Coverage { text, .. }) | Err(Failure { text, .. })) = &mut result;
             *text = format!("{text}\n{}", self_test::NO_LOG);
         }
         if let Ok(summary) = &mut result
@@ -176,7 +182,7 @@ impl Search<'_> {
         report
     }
 
-    fn check_all(&self) -> Result<Summary, Failure> {
+    fn check_all(&self) -> Result<Coverage, Failure> {
         let test = self.test;
         let unusable = |text| Failure::new(Kind::Unusable, text);
         for operation in &test.operations {
@@ -192,7 +198,7 @@ impl Search<'_> {
         let mut progress = Progress::default();
         let mut has_parallel_pin = false;
         let mut stale_pins = Vec::new();
-        for pin in &test.options.pins {
+        for pin in &test.pins {
             let pinned = match pin.load(test) {
                 Ok(pinned) => pinned,
                 Err(PinError::Invalid(why)) => return Err(unusable(format!("the pin {pin} is invalid: {why}"))),
@@ -220,7 +226,7 @@ impl Search<'_> {
         }
 
         let has_searched = reports.len() > pins;
-        let summary = Summary::of(test, &reports);
+        let summary = Coverage::of(test, &reports);
         let vacuous = |why: &str| Err(Failure::new(Kind::Vacuous, format!("{why}\n{}", summary.text)));
         if !stale_pins.is_empty() {
             return vacuous(&stale_pins.join("\n"));
@@ -241,7 +247,7 @@ impl Search<'_> {
     }
 
     /// Fails unless the test accepts all these gaps, and adds them to the summary.
-    fn require_acceptance(&self, gaps: &[Gap], mut summary: Summary) -> Result<Summary, Failure> {
+    fn require_acceptance(&self, gaps: &[Gap], mut summary: Coverage) -> Result<Coverage, Failure> {
         summary.reservations = self.test.accepted.check(gaps).map_err(|Refusal { verdict, text }| {
             let kind = if verdict == Verdict::Vacuous { Kind::Vacuous } else { Kind::Incomplete };
             Failure::new(kind, format!("{text}\nIt had {}", summary.text))
@@ -251,7 +257,7 @@ impl Search<'_> {
     }
 
     /// Checks the pin that the environment names, if it fits. Returns a summary if the test ends there.
-    fn check_requested_pin(&self) -> Result<Option<Summary>, Failure> {
+    fn check_requested_pin(&self) -> Result<Option<Coverage>, Failure> {
         let Some(pin) = self.environment.pin_if(|saved| saved.kind == pin::KIND) else { return Ok(None) };
         let mut progress = Progress::default();
         match Pinned::of_saved(&pin.saved, self.test) {
@@ -269,7 +275,7 @@ impl Search<'_> {
             pin.did_not_recur();
         } else if pin.passes_in(Some(self.name)) {
             let gaps = gaps_of_explorer(self.test, &progress.reports, &self.unpaused);
-            return self.require_acceptance(&gaps, Summary::of(self.test, &progress.reports)).map(Some);
+            return self.require_acceptance(&gaps, Coverage::of(self.test, &progress.reports)).map(Some);
         }
         Ok(None)
     }
@@ -335,15 +341,15 @@ impl Search<'_> {
                         let interleavings = plural(report.interleavings as usize, "interleaving", "interleavings");
                         lines.push(format!("  {interleavings} of that scenario showed no bug"));
                     }
-                    lines.push(format!("passed: {}", Summary::of(self.test, &progress.reports).text));
+                    lines.push(format!("passed: {}", Coverage::of(self.test, &progress.reports).text));
 
-                    let mut is_saved = false;
+                    let mut written = Written::Nothing;
                     if failure.evidence.timeline.is_some() {
                         let files = reporter.save(scenario, &failure);
-                        is_saved = files.is_saved;
+                        written = files.written;
                         lines.push(files.lines);
                     }
-                    return Err(Failure { is_saved, ..Failure::new(failure.kind, lines.join("\n")) });
+                    return Err(Failure { written, ..Failure::new(failure.kind, lines.join("\n")) });
                 }
             }
         }

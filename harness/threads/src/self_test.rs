@@ -3,10 +3,10 @@
 //! They report failures only in the texts of their panics, which any release may change. A correct object that waits
 //! would then seem to panic. Likewise, the scheduler relies on a pass of the compiler that Rust does not guarantee.
 
-use crate::explorer::{Plan, Sample};
-use crate::isolate;
-use crate::protocol::{Failure, Kind, Report};
-use crate::test::{Options, Test};
+use crate::explorer::{Options, Plan, Sample, worker};
+use crate::failure::{Failure, Kind};
+use crate::protocol::Report;
+use crate::test::Test;
 use std::sync::Arc;
 
 /// Runs the samples of an explorer. The caller must be a child process that catches panics.
@@ -15,20 +15,20 @@ pub(crate) fn run(test: &'static Test) -> Report {
     let Some(self_test) = explorer.self_test else { return Report::default() };
     let unusable = |text| Report { failure: Some(Failure::new(Kind::Unusable, text)), ..Report::default() };
     let options = move || Options { max_branches: MAX_BRANCHES, runs: 1, ..Options::new(&explorer.capabilities) };
-    let fails_weak_exchanges = match isolate::catch(move || self_test.test_instrumentation(&options(), test.probe)) {
+    let fails_weak_exchanges = match worker::catch(move || self_test.test_instrumentation(&options(), test.probe)) {
         Ok(Ok(fails_weak_exchanges)) => fails_weak_exchanges,
         Ok(Err(reason)) | Err(Failure { text: reason, .. }) => return unusable(reason),
     };
 
     for sample in self_test.samples() {
-        let ended = isolate::catch(move || explorer.runner.explore(&Plan::new(&options(), 0), Arc::new(sample.body)));
+        let ended = worker::catch(move || explorer.runner.explore(&Plan::new(&options(), 0), Arc::new(sample.body)));
         if let Err(symptom) = compare(sample, ended.err()) {
             let remedy = self_test.remedy();
             return unusable(format!("the self-test {} fails, because {symptom}\n{remedy}", explorer.place));
         }
     }
 
-    let can_trace = isolate::catch(move || self_test.can_trace(&options())).unwrap_or(false);
+    let can_trace = worker::catch(move || self_test.can_trace(&options())).unwrap_or(false);
     Report { lacks_log: !can_trace, fails_weak_exchanges, ..Report::default() }
 }
 

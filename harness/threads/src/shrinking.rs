@@ -1,8 +1,9 @@
 //! Deletes the calls and the decisions that a failure does not need, and adds the switches of threads and the output.
 
 use crate::coverage::has_interleaved;
-use crate::explorer::RaceCheck;
-use crate::protocol::{Failure, Job, Kind, Purpose, Report};
+use crate::explorer::{Purpose, RaceCheck};
+use crate::failure::{Failure, Kind};
+use crate::protocol::{Job, Report};
 use crate::scenario::Scenario;
 use crate::schedule::Schedule;
 use crate::test::Test;

@@ -1,8 +1,9 @@
 //! The sequential behaviour of a program's calls: by the user's specification, or by running them on one thread.
 
 use crate::execution::{Outcome, Pass, Program, Record};
+use crate::failure::{Failure, Kind};
 use crate::isolate::explore;
-use crate::protocol::{Failure, Kind, Skip};
+use crate::protocol::Skip;
 use crate::scenario::Mode;
 use crate::test::{Operation, Transitions};
 use std::cell::{OnceCell, RefCell};

@@ -1,14 +1,13 @@
 //! A test without the user's types, so that the engine is compiled only once.
 
-use crate::explorer::{Capabilities, Explorer, Probe, Strategy};
-use crate::pin::Pin;
-use crate::{Call, Sequential};
+use crate::explorer::{Capabilities, Explorer, Options, Probe};
+use crate::value::Call;
 use proofmark_base::gaps::Accepted;
-use proofmark_base::limits::processors;
+use proofmark_base::linearizability::Sequential;
 use std::any::Any;
 use std::collections::HashMap;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 pub(crate) struct Test {
     pub explorer: &'static Explorer,
@@ -19,6 +18,7 @@ pub(crate) struct Test {
     pub operations: Vec<Operation>,
     pub specifications: Vec<Box<dyn Explicit>>,
     pub options: Options,
+    pub pins: Vec<Pin>,
     pub accepted: Accepted,
 }
 
@@ -37,6 +37,7 @@ impl Test {
             operations: Vec::new(),
             specifications: Vec::new(),
             options,
+            pins: Vec::new(),
             accepted: Accepted::default(),
         }
     }
@@ -56,63 +57,10 @@ impl Test {
     }
 }
 
-pub(crate) struct Options {
-    pub max_calls: usize,
-    pub max_threads: usize,
-    pub preemptions: u8,
-    pub max_branches: usize,
-    pub random_scenarios: usize,
-    pub random_calls: usize,
-    pub runs: usize,
-    pub seed: u64,
-    pub processes: usize,
-    pub time_limit: Duration,
-    pub run_timeout: Duration,
-    pub max_memory: Option<u64>,
-    pub pins: Vec<Pin>,
-    pub stated: Stated,
-    /// Number of processors that this process may use.
-    pub processors: usize,
-}
-
-/// The options that the user has set, where that matters beyond their values.
-#[derive(Default)]
-pub(crate) struct Stated {
-    /// The scheduler then finishes that bound, whatever it costs.
-    pub preemptions: bool,
-    /// loom then tries that many interleavings beyond its bound.
-    pub runs: bool,
-    pub max_branches: bool,
-}
-
-impl Options {
-    /// Returns the defaults for an explorer.
-    pub(crate) fn new(capabilities: &Capabilities) -> Self {
-        let is_exhaustive = capabilities.strategy == Strategy::Exhaustive;
-        let processors = processors();
-        Self {
-            max_calls: 4,
-            max_threads: 3,
-            preemptions: 2,
-            max_branches: if is_exhaustive { 5_000 } else { 100_000 },
-            random_scenarios: if is_exhaustive { 0 } else { 100 },
-            random_calls: 8,
-            runs: 200,
-            seed: 0,
-            processes: (processors / capabilities.processors).max(1),
-            time_limit: Duration::MAX,
-            run_timeout: Duration::from_secs(20),
-            max_memory: None,
-            pins: Vec::new(),
-            stated: Stated::default(),
-            processors,
-        }
-    }
-
-    /// Returns the number of interleavings that loom tries with one more preemption than its bound.
-    pub(crate) fn runs_beyond_bound(&self) -> usize {
-        if self.stated.runs { self.runs } else { 0 }
-    }
+/// A pin, as the test states it.
+pub(crate) enum Pin {
+    Text(String),
+    File(PathBuf),
 }
 
 pub(crate) struct Role {

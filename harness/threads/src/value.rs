@@ -1,9 +1,10 @@
 //! The arguments of operations.
 
 use crate::explorer::{Cell, Explorer, hide};
-use crate::lock;
+use crate::failure::{Failure, Kind};
+use proofmark_base::lock;
 use std::fmt;
-use std::panic::Location;
+use std::panic::{Location, panic_any};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -58,7 +59,7 @@ impl Call {
 /// real threads, they can run just before a read.
 pub struct Value {
     /// A value owns no memory, so that a wrong copy of it can be reported.
-    id: u64,
+    pub(crate) id: u64,
 }
 
 impl Value {
@@ -211,10 +212,11 @@ pub(crate) fn watch<R>(code: impl FnOnce() -> R) -> (R, bool) {
     (result, lock(&VALUES).slots[..older].iter().any(|slot| slot.is_used && !slot.is_dropped))
 }
 
-/// Panics if a value of the finished execution was not dropped.
+/// Panics with a [`Failure`] if a value of the finished execution was not dropped.
 pub(crate) fn check_for_leaks() {
     if let Some(slot) = lock(&VALUES).slots.iter().find(|slot| !slot.is_dropped) {
-        panic!("{LEAKED}{}", slot.number);
+        let advice = "If it defers drops, as with epochs, pass `call.number()` instead of `call.value()`.";
+        panic_any(Failure::new(Kind::Leak, format!("the object never drops the value {}\n{advice}", slot.number)));
     }
 }
 
@@ -264,7 +266,8 @@ impl Values {
         let slot = self.slot(id);
         assert!(!slot.is_dropped, "the value {} is {misuse}", slot.number);
         if let Some(place) = slot.unfinished_write {
-            panic!("{OVERLAP}({place}), another {verb} it");
+            let text = format!("while one thread writes a value ({place}), another {verb} it ({})", Location::caller());
+            panic_any(Failure::new(Kind::Race, text));
         }
         slot.is_used = true;
         slot
@@ -282,69 +285,3 @@ static VALUES: Mutex<Values> = Mutex::new(Values {
 });
 /// The panic hook reads this while `VALUES` is locked.
 static IS_IN_DROP: AtomicBool = AtomicBool::new(false);
-
-/// Start of the message about a leaked value.
-pub(crate) const LEAKED: &str = "the object never drops the value ";
-/// Start of the message about overlapping accesses.
-pub(crate) const OVERLAP: &str = "while one thread writes a value ";
-
-/// Only unsafe code can share a value wrongly, so these tests forge a second reference from its ID.
-#[cfg(all(test, feature = "shuttle"))]
-mod tests {
-    use super::*;
-    use crate::Threads;
-    use shuttle::sync::RwLock;
-    use std::mem::ManuallyDrop;
-    use std::panic::{AssertUnwindSafe, catch_unwind};
-
-    fn write(value: &Value, call: &Call) -> usize {
-        ManuallyDrop::new(Value { id: value.id }).replace(call.number())
-    }
-
-    fn assert_race<T>(test: Threads<T>, expected: &str) {
-        let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test passes");
-        let message = panic.downcast::<String>().unwrap();
-        assert!(message.contains("has a data race") && message.contains(expected), "{message}");
-    }
-
-    #[test]
-    fn shuttle_finds_a_writer_that_excludes_nobody() {
-        let test = || {
-            Threads::shuttle(|| RwLock::new(Value::new(0)))
-                .operation("read", |value, _| value.read().unwrap().get())
-                .operation("write", |value, call| write(&value.read().unwrap(), call))
-        };
-        assert_race(test().pin("; write | write;"), "another writes it");
-        assert_race(test().pin("; write | read;"), "another reads it");
-    }
-
-    #[test]
-    fn a_lock_of_std_around_one_write_hides_no_race_of_another() {
-        let test = Threads::shuttle(|| (Mutex::new(Value::new(0)), Value::new(0)))
-            .operation("locked", |values, call| values.0.lock().unwrap().replace(call.number()))
-            .operation("unlocked", |values, call| write(&values.1, call));
-        let test = test.accept(["unchecked-write"]).runs(20);
-        assert_race(test.pin("; locked | locked;").pin("; unlocked | unlocked;"), "another writes it");
-    }
-
-    #[test]
-    #[should_panic(expected = "dropped twice")]
-    fn shuttle_finds_overlapping_assignments() {
-        let id = |value| ManuallyDrop::<Value>::new(value).id;
-        let test = Threads::shuttle(move || Mutex::new(id(Value::new(0))))
-            .operation("assign", move |cell, call| {
-                let old = Value { id: *lock(cell) };
-                drop(old);
-                *lock(cell) = id(call.value());
-            })
-            .operation("free", |cell, _| drop(Value { id: *lock(cell) }));
-        test.pin("; assign | assign; free").max_calls(0).random_scenarios(0, 0).assert_ok();
-    }
-
-    #[test]
-    fn real_threads_find_a_writer_that_excludes_nobody() {
-        // If a busy machine hides the race in the pin, over a hundred scenarios follow.
-        let test = Threads::real(|| Value::new(0)).operation("write", |value, call| write(value, call));
-        assert_race(test.pin("; write | write;"), "another writes it");
-    }
-}

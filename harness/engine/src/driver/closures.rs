@@ -3,7 +3,7 @@
 //! They are compiled for each test, so each only erases the types of its closure and stores that in the link.
 
 use super::{Driver, Result, States, Step};
-use crate::internal::link::code::{Create, Perform};
+use crate::runs::link::code::{Create, Perform};
 use proofmark_base::set_once;
 use proofmark_check::internal::{action_of, state_of};
 use proofmark_vocabulary::Checkable;

@@ -1,7 +1,7 @@
 //! The comparisons of the code with its model.
 
 use super::Result;
-use crate::internal::link::filter::{ErasedTransition, Filter};
+use crate::runs::link::filter::{ErasedTransition, Filter};
 use proofmark_check::AnyState;
 use proofmark_check::internal::{action_of, state_of};
 use proofmark_vocabulary::{Checkable, Model};

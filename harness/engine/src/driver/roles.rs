@@ -3,7 +3,7 @@
 //! They only collect the statements. The link combines those that concern one action, so their order does not matter.
 
 use super::Driver;
-use crate::internal::link::roles::{Predicate, Role};
+use crate::runs::link::roles::{Predicate, Role};
 use proofmark_check::internal::{action_of, erase_action, state_of};
 use proofmark_vocabulary::Checkable;
 use std::sync::Arc;

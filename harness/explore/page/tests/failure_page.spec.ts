@@ -1,4 +1,4 @@
-/** Opens the pages that really failing tests have left. `harness/engine/src/internal/page.rs` tells how. */
+/** Opens the pages that really failing tests have left. `harness/engine/src/report/page.rs` tells how. */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -32,9 +32,7 @@ impl DriverEntry {
 
     /// Builds the driver, under the name of this entry.
     pub fn link(&self) -> Link {
-        let mut link = (self.build)();
-        self.name.clone_into(&mut link.name);
-        link
+        (self.build)().configure(|config, _| config.name(self.name))
     }
 }
 
@@ -62,7 +60,7 @@ pub(crate) fn of_file<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a D
         return Ok(entry);
     }
 
-    let has_name = |entry: &&DriverEntry| panics::isolate(|| (entry.build)().name).is_ok_and(|own| own == *name);
+    let has_name = |entry: &&DriverEntry| panics::isolate(|| (entry.build)().name() == name).unwrap_or(false);
     let candidates: Vec<_> = all(registry).iter().filter(has_name).collect();
     match candidates[..] {
         [] => Err(InputError::unknown("driver", name, all(registry).iter().map(|entry| entry.name))),

@@ -15,7 +15,7 @@ use super::{advice, events, page, pins, report};
 use crate::campaign::statics;
 use proofmark_check::text::duration;
 use proofmark_engine::internal::link::{Divergence, Rule, Symptom};
-use proofmark_engine::internal::page::{Page, Section, with_pin_advice};
+use proofmark_engine::internal::page::{Page, Section, Written, with_pin_advice};
 use proofmark_scenario::disk::Durability;
 use std::mem;
 use std::time::{Duration, Instant};
@@ -68,10 +68,10 @@ impl Test<'_> {
             rerun.perform(&self.search.link);
         }
 
-        let name = &self.search.link.link().name;
+        let name = self.search.link.link().name();
         let count = groups.len();
         let mut lines = Vec::new();
-        let mut is_saved = false;
+        let mut written = Written::Nothing;
         for (index, group) in groups.iter_mut().enumerate() {
             lines.push(match index {
                 0 => format!("diverges: {}", group.headline),
@@ -81,11 +81,11 @@ impl Test<'_> {
             if let Some(divergence) = &group.divergence {
                 let (id, saved) = divergence.saved(name);
                 let files = group.page.save(&id, &saved);
-                is_saved |= files.is_saved;
+                written = written.max(files.written);
                 lines.push(files.lines);
             }
         }
-        lines = vec![with_pin_advice(lines.join("\n"), is_saved)];
+        lines = vec![with_pin_advice(lines.join("\n"), written)];
 
         if count > 1 {
             lines.push(format!("\nThe {count} failures, each with the mildest fault that shows it:"));

@@ -151,7 +151,7 @@ impl Hosts {
             }
         };
 
-        let timeout = link.link().options.step_timeout;
+        let timeout = link.link().options().step_timeout;
         let result = guard::watch(timeout.saturating_mul(2), &shared, work);
         self.note_escape(&shared);
         let mut log: Log = mem::take(&mut *lock(&log));

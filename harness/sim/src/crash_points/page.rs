@@ -65,7 +65,7 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
     let details: Vec<_> = details.iter().map(|line| abridge(line, Symptom::MAX_CHARACTERS)).collect();
     Page {
         tool: "crash points",
-        title: link.name.clone(),
+        title: link.name().to_owned(),
         rule: report::headline(failure),
         explanation: details.join("\n"),
         stated: symptom.details.iter().find_map(|line| place_at_end(line)),
@@ -82,7 +82,7 @@ fn states_after(link: &Link, recording: &Recording, stage: usize) -> Option<Vec<
         return None;
     }
     let states = recording.ended.allowed.get(stage + usize::from(has_returned))?.as_deref()?;
-    Some(states.iter().map(|state| link.model.value(state)).collect())
+    Some(states.iter().map(|state| link.model().value(state)).collect())
 }
 
 fn scene(fault: Option<Fault>) -> Scene {

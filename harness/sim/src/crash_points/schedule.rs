@@ -130,7 +130,7 @@ impl Test<'_> {
                     for pass in self.passes() {
                         self.search.pass = pass;
                         self.note_progress(index, runs.len());
-                        let rng = Rng::of(self.search.link.link().options.seed, &[index as u64, pass as u64]);
+                        let rng = Rng::of(self.search.link.link().options().seed, &[index as u64, pass as u64]);
                         is_finished[index] &= self.try_share(&recording, run.first_stage, round, rng, &mut tried)?;
                     }
                 }
@@ -230,7 +230,7 @@ impl Test<'_> {
         if !self.progress_pace.is_due(self.start.elapsed()) {
             return;
         }
-        let name = &self.search.link.link().name;
+        let name = self.search.link.link().name();
         let activity = format!("trying {} in run {} of {runs}", self.search.pass.plan().label, index + 1);
         let text = match self.groups.first() {
             Some(group) => format!("diverges: {}; {activity} for further failures", group.headline),

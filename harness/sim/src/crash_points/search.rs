@@ -113,7 +113,7 @@ impl Search<'_> {
             Target::Call(call) => self.fail_call(run, call, prefixes[run.log.calls[call].stage]),
             Target::Pause(stage) => self.pause_after(run, stage, prefixes[stage]),
         };
-        let threads = self.link.link().options.threads.min(targets.len());
+        let threads = self.link.link().options().threads.min(targets.len());
         find_first(threads, targets.len() as u64, |index| try_target(targets[index as usize]).err()).map_or(Ok(()), Err)
     }
 }
@@ -127,7 +127,7 @@ impl Search<'_> {
 
     pub(super) fn trial_of(&self, path: &Path) -> Trial {
         let start = Start::Create(path.initial.clone());
-        let mut incarnation = Incarnation::new(start, self.link.link().options.seed, self.pace);
+        let mut incarnation = Incarnation::new(start, self.link.link().options().seed, self.pace);
         incarnation.actions.clone_from(&path.actions);
         let options = RecorderOptions {
             records_points: true,
@@ -253,7 +253,7 @@ impl Search<'_> {
         let durable = if crash.state.is_none() { Some(after(&crash.space.all_lost()).fingerprint()) } else { None };
 
         let of_model = allowed.iter().map(hash).fold(0, u64::wrapping_add);
-        let seed = hash((self.link.link().options.seed, disk.fingerprint(), durable, of_model, point.clock_ms));
+        let seed = hash((self.link.link().options().seed, disk.fingerprint(), durable, of_model, point.clock_ms));
         let retried = action_to_retry(crash);
         let key = hash((seed, self.pass, crash.next, retried.map(|action| debug_line(action))));
         if self.has_passed(key) {

@@ -18,7 +18,7 @@ use proofmark_check::text::{count, duration, plural};
 use proofmark_engine::internal::environment::{Environment, Pin};
 use proofmark_engine::internal::gaps::Gap;
 use proofmark_engine::internal::link::test::{self, GivenPin};
-use proofmark_engine::internal::link::{Link, Outcome, Pace, Path, RecoveringLink, Recovery, Rule, Verdict};
+use proofmark_engine::internal::link::{Link, Pace, Path, RecoveringLink, Recovery, Rule};
 use proofmark_engine::internal::pool;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 #[track_caller]
 pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Coverage {
     // Without the hooks, the code would change real files.
-    assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name);
+    assert!(Hosts::are_available(), "{} is incomplete: crash points need Linux with glibc", link.name());
     let environment = Environment::of_test();
     test::prepare(&mut link, &environment);
     let pin = match test::given_pin(&link, &environment) {
@@ -42,30 +42,30 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         GivenPin::OfCode(pin) => Some(*pin),
     };
 
-    let hosts = Arc::new(Hosts::new(options, link.options.seed));
+    let hosts = Arc::new(Hosts::new(options, link.options().seed));
     let fence = hosts.fence();
     // `run_on` replaces a missing value by its own default.
-    let long_walk_steps = link.options.walk_steps;
+    let long_walk_steps = link.options().walk_steps;
     link.run_on(hosts.clone());
     // This installs the panic hook, which must not happen during the runs of another driver.
-    let mut recovering = in_turn(&link.name, || RecoveringLink::new(&link, recovery));
+    let mut recovering = in_turn(link.name(), || RecoveringLink::new(&link, recovery));
     let given =
-        pin.and_then(|pin| in_turn(&link.name, || Ok::<_, Infallible>(Given::new(pin, &link, &options.faults))));
+        pin.and_then(|pin| in_turn(link.name(), || Ok::<_, Infallible>(Given::new(pin, &link, &options.faults))));
     if let Some(given) = &given {
-        link.options.pins.insert(0, given.pin.file.clone());
+        link.pin_first(given.pin.file.clone());
     }
 
-    let timeout = link.options.timeout;
-    let outcome = run_without_faults(&mut link);
-    let name = &link.name;
-    if matches!(&outcome.verdict, Verdict::Diverges(divergence) if divergence.failure.rule == Rule::NoHang) {
+    let timeout = link.options().timeout;
+    let outcome = link.run_before_faults();
+    let name = link.name();
+    if outcome.divergence.as_ref().is_some_and(|divergence| divergence.failure.rule == Rule::NoHang) {
         hosts.note_hang();
     }
     // Any failure may be a result of the escape.
     if let Some(escape) = hosts.escape.get() {
         panic!("{name} is incomplete: {}", plain_lines(escape));
     }
-    if let Verdict::Diverges(divergence) = &outcome.verdict
+    if let Some(divergence) = &outcome.divergence
         && let Some(text) = statics::explain(&divergence.text_after_verdict())
     {
         panic!("{name} is incomplete: {text}");
@@ -122,30 +122,6 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
         }
         Err(text) => panic!("{name} {}", plain_lines(&text)),
     }
-}
-
-/// Performs the driver's runs without faults.
-///
-/// A sample may walk until its time is over, and each step takes far longer with its faults. So it gets only a share of
-/// the time limit, and a larger one if it has left something out for lack of time.
-#[track_caller]
-fn run_without_faults(link: &mut Link) -> Outcome {
-    let (Some(_), Some(timeout)) = (link.options.sample, link.options.timeout) else { return link.run_before_faults() };
-    for shares in [10, 3] {
-        link.options.timeout = Some(timeout / shares);
-        let start = Instant::now();
-        let outcome = link.run_before_faults();
-        let has_omission = match outcome.verdict {
-            Verdict::Conforms => link.accepted().check(&outcome.gaps).is_err(),
-            Verdict::Vacuous(_) => true,
-            _ => false,
-        };
-        if !has_omission || start.elapsed() < timeout / shares {
-            return outcome;
-        }
-    }
-    link.options.timeout = Some(timeout);
-    link.run_before_faults()
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
@@ -231,7 +207,7 @@ impl Test<'_> {
     fn judge_timeout(&self, coverage: &mut Coverage) -> Result<Option<Gap>, String> {
         let limit = duration(self.timeout.unwrap_or_default().as_secs_f64());
         let reason = format!("it reached its `time_limit` of {limit}");
-        if self.search.link.link().options.sample.is_none() {
+        if self.search.link.link().options().sample.is_none() {
             let advice = "Choose smaller constants or fewer `states_per_point`, or ask for a `sample`.";
             return Err(format!("is incomplete: {reason}\n{advice}\n{coverage}"));
         }

@@ -6,12 +6,12 @@ use crate::cli::session::Session;
 use crate::cli::{Failure, interrupt};
 use crate::report::DriverDetails;
 use crate::report::format::{self, count, duration, plural};
+use proofmark_base::Verdict;
 use proofmark_check::source_location::Place;
-use proofmark_check::verdict;
 use proofmark_conform::links;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_engine::driver::Coverage;
-use proofmark_engine::internal::link::{Divergence, Link, Outcome, Rule, Verdict};
+use proofmark_engine::internal::link::{Divergence, Link, Outcome, Rule};
 use proofmark_registry::internal::driver;
 use serde_json::json;
 use std::time::Duration;
@@ -29,22 +29,22 @@ impl<'a> DriverResult<'a> {
         let coverage = &outcome.coverage;
         let (verdict, reason) = verdict_and_reason(outcome);
         let mut found =
-            Conformance::new(&link.name, links::Link::ModelDrivenTests, coverage.runs as usize, coverage.steps);
+            Conformance::new(link.name(), links::Link::ModelDrivenTests, coverage.runs as usize, coverage.steps);
         found.verdict = verdict;
         found.seconds = time.as_secs_f64();
         // These few names must be static, and a process runs each driver once.
         found.witnessed = coverage.actions.iter().map(|(kind, times)| (&*kind.clone().leak(), *times)).collect();
 
         let mut details = DriverDetails {
-            place: Place { file: link.place.file().to_owned(), line: Some(link.place.line() as usize) },
-            seed: link.options.seed,
+            place: Place { file: link.place().file().to_owned(), line: Some(link.place().line() as usize) },
+            seed: link.options().seed,
             coverage: extent(coverage),
             is_complete: coverage.is_complete,
             reservations: coverage.reservations.clone(),
             reason,
             failure: None,
         };
-        if let Verdict::Diverges(divergence) = &outcome.verdict {
+        if let Some(divergence) = &outcome.divergence {
             found.divergence = Some(summarise(link, divergence));
             details.failure = Some(divergence.text());
             // A failure ends the search, so the gaps in its coverage say nothing.
@@ -78,7 +78,7 @@ impl<'a> DriverResult<'a> {
             "transitions": transitions, "taken": taken, "excluded": excluded, "refused": refused,
             "complete": is_complete, "seed": seed, "place": place, "reason": reason, "reservations": reservations,
         });
-        if let Verdict::Diverges(divergence) = &self.outcome.verdict {
+        if let Some(divergence) = &self.outcome.divergence {
             object["driver"]["remarks"] = json!(divergence.remarks);
         }
         object
@@ -113,24 +113,17 @@ impl<'a> DriverResult<'a> {
 }
 
 fn verdict_and_reason(outcome: &Outcome) -> (ConformVerdict, Option<String>) {
-    let (verdict, reason) = match &outcome.verdict {
-        Verdict::Conforms => return (ConformVerdict::Ok, None),
-        Verdict::Diverges(divergence) => (driver::verdict_of(divergence), divergence.failure.headline.as_str()),
-        Verdict::Incomplete(_) if interrupt::requested() && !interrupt::by_user() => {
-            (ConformVerdict::Incomplete, "the time limit of --timeout was reached")
+    let verdict = match outcome.verdict {
+        _ if let Some(divergence) = &outcome.divergence => driver::verdict_of(divergence),
+        Verdict::Ok => return (ConformVerdict::Ok, None),
+        Verdict::Violated => ConformVerdict::Violated,
+        Verdict::Vacuous => ConformVerdict::Vacuous,
+        _ if interrupt::requested() && !interrupt::by_user() && outcome.wrong_model().is_none() => {
+            return (ConformVerdict::Incomplete, Some("the time limit of --timeout was reached".to_owned()));
         }
-        Verdict::Incomplete(reason) => (ConformVerdict::Incomplete, reason.as_str()),
-        Verdict::Vacuous(reason) => (ConformVerdict::Vacuous, reason.as_str()),
-        Verdict::WrongModel => {
-            let verdict = match outcome.model.as_ref().map(|judgement| judgement.verdict) {
-                Some(verdict::Verdict::Violated) => ConformVerdict::Violated,
-                Some(verdict::Verdict::Vacuous) => ConformVerdict::Vacuous,
-                _ => ConformVerdict::Incomplete,
-            };
-            (verdict, "the model has not passed its own check, so the code was not run")
-        }
+        _ => ConformVerdict::Incomplete,
     };
-    (verdict, Some(reason.to_owned()))
+    (verdict, Some(outcome.reason.clone()))
 }
 
 /// Returns the numbers of transitions, refusals and runs in words.
@@ -150,9 +143,9 @@ fn extent(coverage: &Coverage) -> String {
 fn summarise(link: &Link, divergence: &Divergence) -> FoundDivergence {
     let (at, seed) = match &divergence.pinned_in {
         Some(file) => (format!("the pin {}", file.display()), None),
-        None => (format!("seed {}", link.options.seed), Some(link.options.seed)),
+        None => (format!("seed {}", link.options().seed), Some(link.options().seed)),
     };
-    let (id, _) = divergence.saved(&link.name);
+    let (id, _) = divergence.saved(link.name());
     let steps = &divergence.transcript.steps;
     FoundDivergence {
         at,

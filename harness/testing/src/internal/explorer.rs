@@ -115,7 +115,7 @@ impl<M> From<Driver<M, ()>> for Subject {
 /// As the macro does.
 #[track_caller]
 pub fn explore(subject: Subject, arguments: &str) {
-    let name: &'static str = name_in_files(&subject.link.name).to_owned().leak();
+    let name: &'static str = name_in_files(subject.link.name()).to_owned().leak();
     if env::var_os("CI").is_some_and(|value| !["", "0", "false"].iter().any(|unset| value == *unset)) {
         return show(&format!("note: `explore!` does not open {name}, because the variable CI is set"));
     }
@@ -141,7 +141,7 @@ fn registry_of(subject: Subject, name: &'static str) -> Registry {
     if has_code {
         driver::add(Registry::new(), name, about, link)
     } else {
-        Registry::new().described(name, about, move || link.model.clone())
+        Registry::new().described(name, about, move || link.model().clone())
     }
 }
 

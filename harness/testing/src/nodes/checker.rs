@@ -164,6 +164,8 @@ pub(crate) struct Failure {
     pub(crate) detail: String,
     /// Whether a member has failed to catch up only once the requests had ended.
     pub(crate) is_lag_when_idle: bool,
+    /// The file, line and column of a panic.
+    pub(crate) place: Option<String>,
     /// Whether it is a panic that the code has caught.
     pub(crate) is_caught_panic: bool,
 }
@@ -254,7 +256,14 @@ impl Cluster {
 impl Failure {
     #[expect(clippy::unnecessary_box_returns, reason = "the box keeps the result of each step small")]
     pub(crate) fn new(kind: FailureKind, rule: &str, detail: String) -> Box<Self> {
-        Box::new(Self { kind, rule: rule.to_owned(), detail, is_lag_when_idle: false, is_caught_panic: false })
+        Box::new(Self {
+            kind,
+            rule: rule.to_owned(),
+            detail,
+            place: None,
+            is_lag_when_idle: false,
+            is_caught_panic: false,
+        })
     }
 
     pub(crate) fn headline(&self) -> String {
@@ -271,10 +280,9 @@ impl Failure {
 
     /// Returns whether both break the same rule, or panic at the same place.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
-        let has_same_place = self.detail.rsplit(" (").next() == other.detail.rsplit(" (").next();
         // A member that not even requests help must not shrink to one that the test could excuse.
         let has_same_rule = self.rule == other.rule && self.is_lag_when_idle == other.is_lag_when_idle;
-        self.kind == other.kind && has_same_rule && (self.kind != FailureKind::Panic || has_same_place)
+        self.kind == other.kind && has_same_rule && self.place == other.place
     }
 }
 
@@ -285,14 +293,9 @@ impl From<Violation> for Box<Failure> {
 }
 
 impl From<RunPanic> for Box<Failure> {
-    fn from(panic: RunPanic) -> Self {
-        let (detail, is_caught_panic) = match panic {
-            RunPanic::Uncaught(text) => (text, false),
-            RunPanic::Caught(text) => (format!("the code has caught this panic: {text}"), true),
-        };
-        let mut failure = Failure::new(FailureKind::Panic, "no panic", detail);
-        failure.is_caught_panic = is_caught_panic;
-        failure
+    fn from(RunPanic { text, place, is_caught }: RunPanic) -> Self {
+        let detail = if is_caught { format!("the code has caught this panic: {text}") } else { text };
+        Box::new(Failure { place, is_caught_panic: is_caught, ..*Failure::new(FailureKind::Panic, "no panic", detail) })
     }
 }
 

@@ -2,7 +2,6 @@
 
 mod messages;
 
-use crate::nodes::checker::FailureKind;
 use crate::nodes::report;
 use crate::nodes::run::Failed;
 use crate::nodes::shrink::Shrunk;
@@ -109,8 +108,7 @@ fn step(entry: &Entry, begins_recovery: bool, short_texts: &BTreeMap<&str, Strin
 /// Returns the place of a panic, or that of a rule of the user's own.
 fn stated(test: &Test, failed: &Failed) -> Option<Place> {
     let failure = &failed.failure;
-    if failure.kind == FailureKind::Panic {
-        let (_, place) = failure.detail.rsplit_once(" (")?;
+    if let Some(place) = &failure.place {
         return line_in(place).map(|(file, line)| Place { file: file.to_owned(), line: Some(line) });
     }
 

@@ -164,7 +164,7 @@ impl Search {
 
         let test = &self.context.test;
         let files = pin::save(test, &shrunk);
-        with_pin_advice(format!("{}\n{found}\n{}", report::text(test, &shrunk), files.lines), files.is_saved)
+        with_pin_advice(format!("{}\n{found}\n{}", report::text(test, &shrunk), files.lines), files.written)
     }
 
     /// Searches again for a failure that cannot be repeated, now with the description of each run.

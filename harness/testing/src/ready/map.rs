@@ -10,7 +10,7 @@ use super::values::{Found, Sizes, Value, Values};
 use crate::crash_points::{CrashTest, Reopen};
 use crate::driver::{Coverage, Driver, Result, States, Step};
 use model::{Action, Change, Contents, Key, KeyBytes, Offer};
-use proofmark_engine::internal::set_once;
+use proofmark_base::set_once;
 use std::fmt::{self, Debug, Formatter};
 use std::ops::{Bound, RangeBounds};
 use std::path::Path;

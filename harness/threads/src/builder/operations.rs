@@ -4,7 +4,8 @@
 
 use super::{Threads, misuse};
 use crate::test::{Body, Handle, Operation, Role, Test};
-use crate::{Call, Sequential};
+use crate::value::Call;
+use proofmark_base::linearizability::Sequential;
 use std::any::Any;
 use std::fmt::Debug;
 use std::marker::PhantomData;

@@ -1,8 +1,9 @@
 //! The methods of [`Threads`] that set the bounds, the limits and the pins of the search, and start it.
 
 use super::{Threads, misuse};
-use crate::pin::Pin;
-use crate::{Coverage, search};
+use crate::protocol::Coverage;
+use crate::search;
+use crate::test::Pin;
 use std::path::Path;
 use std::time::Duration;
 
@@ -115,7 +116,7 @@ impl<T, H> Threads<T, H> {
     /// Repeats a saved failure before the search, as a regression test. The test is *vacuous* if it no longer has those
     /// calls. Cargo runs tests in the directory of their package, so a relative path starts there.
     pub fn pin_file(mut self, file: impl AsRef<Path>) -> Self {
-        self.test.options.pins.push(Pin::File(file.as_ref().to_owned()));
+        self.test.pins.push(Pin::File(file.as_ref().to_owned()));
         self
     }
 
@@ -136,7 +137,7 @@ impl<T, H> Threads<T, H> {
     /// assert_eq!(coverage.scenarios, 1);
     /// ```
     pub fn pin(mut self, scenario: &str) -> Self {
-        self.test.options.pins.push(Pin::Text(scenario.to_owned()));
+        self.test.pins.push(Pin::Text(scenario.to_owned()));
         self
     }
 

@@ -2,8 +2,8 @@
 
 use super::capabilities::{Capabilities, RaceCheck, Strategy, Threading};
 use super::{Body, Cell, Explorer, Plan, Runner, STACK_BYTES, Sample, SelfTest, Signal, Task, Trace, Tracer, loom_log};
-use crate::protocol::{Extent, Kind};
-use crate::test::Options;
+use crate::explorer::{Extent, Options};
+use crate::failure::Kind;
 use loom::cell::UnsafeCell;
 use loom::sync::{Condvar, Mutex};
 use loom::thread;

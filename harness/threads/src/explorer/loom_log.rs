@@ -4,7 +4,7 @@
 
 use super::frames::{self, Frame};
 use super::tracer::{Switch, Trace};
-use crate::lock;
+use proofmark_base::lock;
 use std::backtrace::Backtrace;
 use std::collections::BTreeSet;
 use std::fmt::Debug;

@@ -1,7 +1,7 @@
 //! Real threads.
 
 use super::{Body, Capabilities, Explorer, Plan, Runner, STACK_BYTES, Signal, Task, Tracer};
-use crate::protocol::Extent;
+use crate::explorer::Extent;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -78,28 +78,6 @@ impl Tracer for Real {}
 
 define_counter!();
 
-const PAUSE: Duration = Duration::from_micros(20);
+pub(crate) const PAUSE: Duration = Duration::from_micros(20);
 const SPINS_PER_YIELD: usize = 2_000;
 const MAX_DELAY_SPINS: u64 = 32;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{Value, value};
-    use std::time::Instant;
-
-    /// A sleep never ends early, so the machine's speed cannot fail this test.
-    #[test]
-    fn a_reader_waits_for_a_writer_that_enters_after_it() {
-        const READS: u32 = 100;
-
-        value::reset(&REAL);
-        let value = Value::new(0);
-        value::pause_writes(true);
-        let start = Instant::now();
-        for _ in 0..READS {
-            value.get();
-        }
-        assert!(start.elapsed() >= READS * PAUSE);
-    }
-}

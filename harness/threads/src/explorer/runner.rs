@@ -2,18 +2,21 @@
 //!
 //! Only child processes explore, and each has one exploration at a time. So a runner may keep its state in statics.
 
-use crate::protocol::{Extent, Job, Purpose};
+use super::Options;
 use crate::schedule::Schedule;
-use crate::test::Options;
+use serde::{Deserialize, Serialize};
+use std::ops::Range;
 use std::process::Command;
 use std::sync::Arc;
+use std::time::Duration;
 
 pub(crate) trait Runner: Sync {
     /// Sets the environment of a child process, in its parent.
     fn prepare_command(&self, _command: &mut Command) {}
 
-    /// Sets up a child process, before that starts any thread.
-    fn prepare_process(&self, _job: &Job) {}
+    /// Sets up a child process, before that starts any thread. It gets the functions whose weak exchanges may fail, and
+    /// the time for its scenarios, which the self-test lacks.
+    fn prepare_process(&self, _weak_exchanges: &[Range<isize>], _time_left: Option<Duration>) {}
 
     /// Runs `body` in each interleaving, or once if it starts no threads.
     fn explore(&self, plan: &Plan<'_>, body: Body) -> Extent;
@@ -70,6 +73,48 @@ impl<'a> Plan<'a> {
     pub(crate) fn new(options: &'a Options, threads: usize) -> Self {
         Self { options, threads, calls: 0, schedule: None, purpose: Purpose::Search }
     }
+}
+
+/// The reason for which a scenario runs. It decides the scheduler's effort.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Purpose {
+    Search,
+    Pin,
+    /// Only the scenario's schedule runs.
+    Replay,
+}
+
+/// The part of a scenario's interleavings that has run.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Extent {
+    /// Whether loom's bound on preemptions was lowered to 1.
+    pub has_lower_bound: bool,
+    pub search: Option<Search>,
+    /// Whether the scenario's schedule has a decision that the code never reaches.
+    pub has_stale_schedule: bool,
+    /// Whether the scheduler has stopped at the `time_limit`.
+    pub is_late: bool,
+    pub clock: Clock,
+}
+
+/// The object's use of the scheduler's clock. Of several executions, the highest counts.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Clock {
+    #[default]
+    Unread,
+    Still,
+    Advanced,
+}
+
+/// The search that the scheduler has finished.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Search {
+    Random,
+    /// The search was meant to be systematic, but the code took other steps under the same schedule.
+    Unrepeatable,
+    Systematic {
+        preemptions: usize,
+    },
 }
 
 /// A count of notifications, for which one thread can wait. It has no spurious wakeups, which would hide lost ones.

@@ -23,16 +23,16 @@ mod unseen;
 
 use super::capabilities::{Capabilities, RaceCheck, Strategy, Threading};
 use super::{Body, Explorer, Plan, Probe, Runner, Sample, SelfTest, Signal, Task, Trace, Tracer};
-use crate::lock;
-use crate::protocol::{Clock, Extent, Job, Kind};
+use crate::explorer::{Clock, Extent, Options};
+use crate::failure::Kind;
 use crate::schedule::Schedule;
-use crate::test::Options;
+use proofmark_base::lock;
 use proofmark_hooks as hooks;
 use std::ops::Range;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use std::{mem, thread};
 
 pub(crate) static SCHEDULER: Explorer = Explorer {
@@ -112,13 +112,13 @@ impl Runner for Scheduler {
         command.env("GLIBC_TUNABLES", "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0");
     }
 
-    fn prepare_process(&self, job: &Job) {
+    fn prepare_process(&self, weak_exchanges: &[Range<isize>], time_left: Option<Duration>) {
         hooks::catch_crashes();
-        hooks::fail_weak_exchanges(&job.weak_exchanges);
+        hooks::fail_weak_exchanges(weak_exchanges);
         // The self-test always runs to its end, and no other thread could end its deadlock.
-        if !job.scenarios.is_empty() {
+        if let Some(time_left) = time_left {
             turns::note_foreign_threads();
-            if let Some(deadline) = Instant::now().checked_add(job.time_left) {
+            if let Some(deadline) = Instant::now().checked_add(time_left) {
                 DEADLINE.get_or_init(|| deadline);
             }
         }

@@ -1,7 +1,7 @@
 //! The part of an explorer that shows that it works in this build. The module `crate::self_test` runs it.
 
-use crate::protocol::Kind;
-use crate::test::Options;
+use crate::explorer::Options;
+use crate::failure::Kind;
 use std::hint::black_box;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -2,7 +2,8 @@
 
 use super::capabilities::{Capabilities, Threading};
 use super::{Body, Explorer, Plan, Runner, STACK_BYTES, Sample, SelfTest, Signal, Task, Tracer};
-use crate::protocol::{Extent, Kind};
+use crate::explorer::Extent;
+use crate::failure::Kind;
 use shuttle::scheduler::{PctScheduler, RandomScheduler};
 use shuttle::sync::{Condvar, Mutex};
 use shuttle::{Config, FailurePersistence, MaxSteps, thread};

@@ -6,7 +6,7 @@ mod task;
 
 use proofmark_engine::drive;
 use proofmark_engine::driver::{Driver, Result, States};
-use proofmark_engine::internal::link::{Link, Verdict};
+use proofmark_engine::internal::link::Link;
 use proofmark_model_lock_table::Mode::{Exclusive, IntentionExclusive, IntentionShared, Shared, Update};
 use proofmark_model_lock_table::{self as model, Action, LockTable as Rules, State, place};
 use proofmark_protocols::Planted;
@@ -219,7 +219,7 @@ fn planted_bugs_diverge() {
         (Bug::WoundIsIgnored, &WOUND_WAIT, &["Upgrade"]),
     ] {
         let outcome = Link::of(driver(rules, Planted::some(bug))).run(&()).unwrap();
-        let Verdict::Diverges(divergence) = outcome.verdict else { panic!("{bug:?} is not found") };
+        let Some(divergence) = outcome.divergence else { panic!("{bug:?} is not found") };
         assert!(evidence.contains(&divergence.failure.evidence.as_str()), "{bug:?} {}", divergence.text());
     }
 }

@@ -1,4 +1,4 @@
-/** The data of a failed test, as `harness/engine/src/internal/page/html.rs` writes it. */
+/** The data of a failed test, as `harness/engine/src/report/page/html.rs` writes it. */
 
 import type { Scene, Value } from "../api";
 import { shapeOf } from "../value";

@@ -9,8 +9,7 @@
 
 use super::needs::Needs;
 use super::steps::{Chooser, Point, Step};
-use crate::explorer::Plan;
-use crate::protocol::{Extent, Purpose, Search};
+use crate::explorer::{Extent, Plan, Purpose, Search};
 use crate::schedule::{Choice, Decision, Schedule};
 use fastrand::Rng;
 use std::cell::RefCell;

@@ -4,10 +4,10 @@ use super::search::Execution;
 use super::state::{MAIN, Next, State, Status, Thread};
 use super::steps::{Access, Change, Chooser, Point, ThreadSet};
 use super::trace::{Event, Recorder};
-use crate::explorer::{Body, Plan, Task, visible};
-use crate::protocol::{Failure, Kind};
+use crate::explorer::{Body, Plan, Task, visible, worker};
+use crate::failure::{Failure, Kind};
 use crate::schedule::Choice;
-use crate::{diagnosis, isolate, lock};
+use proofmark_base::lock;
 use proofmark_hooks::{self as hooks, AtomicKind, Prologue, WaitResult};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -336,7 +336,7 @@ impl Running {
         let end = Arc::clone(&self.end);
         drop(self);
         if matches!(next, Next::Deadlock) {
-            isolate::report(deadlock());
+            worker::report(deadlock());
         } else {
             end.open();
         }
@@ -381,7 +381,7 @@ impl Running {
 
     fn fail(self, failure: Failure) -> ! {
         drop(self);
-        isolate::abandon(failure)
+        worker::abandon(failure)
     }
 }
 
@@ -411,13 +411,13 @@ fn start(task: Task) {
     let work = move || {
         enter();
         if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(task)) {
-            isolate::abandon(diagnosis::of_unwinding(&*payload));
+            worker::abandon(worker::of_unwinding(&*payload));
         }
         // The destructors of thread-locals are the object's code.
         stay_visible();
     };
     if let Err(error) = hooks::start_thread(STACK_BYTES, Box::new(work)) {
-        isolate::abandon(Failure::new(Kind::Incomplete, format!("cannot start a thread: {error}")));
+        worker::abandon(Failure::new(Kind::Incomplete, format!("cannot start a thread: {error}")));
     }
 }
 
