@@ -10,6 +10,7 @@ mod failures;
 mod gaps;
 mod graph;
 mod kinds;
+mod machine;
 mod models;
 mod nodes;
 mod options;

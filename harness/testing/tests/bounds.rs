@@ -1,7 +1,8 @@
 //! A test accepts a depth or a number of states as its bound.
 
 use crate::graph::Graph;
-use crate::models::{Lamps, Lit, failure};
+use crate::models::{Lamps, Lit};
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::stateright::{Checker, Model, Property, StateRecorder};
 use proofmark_testing::vocabulary::{Formula, Temporal};
 use proofmark_testing::{Adapted, Config, check, checker, drive};
@@ -38,8 +39,7 @@ fn exactly_the_states_within_the_bound_are_judged() {
     for config in
         [Config::new().up_to_depth(4), Config::new().up_to_states(15), Config::new().up_to_states(15).depth_first()]
     {
-        let message = failure(|| check!(model(), config));
-        assert!(message.starts_with("Graph violates `is not 14`"), "{message}");
+        failure_starts(|| check!(model(), config), "Graph violates `is not 14`");
     }
 }
 
@@ -90,8 +90,7 @@ fn exactly_the_states_within_the_bound_are_expanded() {
             assert_eq!(check!(model(), within).generated_states, 1 + 2 * 4_095);
         }
         for beyond in [config.clone().up_to_depth(13), config.up_to_states(4_096)] {
-            let message = failure(|| check!(model(), beyond));
-            assert!(message.starts_with("Graph violates `deadlock`"), "{message}");
+            failure_starts(|| check!(model(), beyond), "Graph violates `deadlock`");
         }
     }
 }
@@ -104,12 +103,10 @@ fn a_bound_that_has_only_initial_states_judges_their_steps() {
     };
     for config in [Config::new().up_to_states(1_000), Config::new().up_to_depth(1)] {
         let stuck = Graph { initial: (0..1_000).collect(), ..Graph::new(|_| Vec::new()) };
-        let message = failure(|| check!(stuck, config.clone().forbid_deadlock()));
-        assert!(message.starts_with("Graph violates `deadlock`"), "{message}");
+        failure_starts(|| check!(stuck, config.clone().forbid_deadlock()), "Graph violates `deadlock`");
 
         let rising = Graph { initial: (0..1_000).collect(), temporal, ..Graph::new(|state| vec![state + 1_000]) };
-        let message = failure(|| check!(rising, config));
-        assert!(message.starts_with("Graph violates `descends`"), "{message}");
+        failure_starts(|| check!(rising, config), "Graph violates `descends`");
     }
 }
 
@@ -165,8 +162,10 @@ fn a_timeout_among_the_last_states_is_not_hidden_by_the_bound() {
         }
         state != 19_999
     });
-    let message = failure(|| check!(model, Config::new().threads(1).up_to_depth(2).time_limit(TIMEOUT)));
-    assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
+    failure_starts(
+        || check!(model, Config::new().threads(1).up_to_depth(2).time_limit(TIMEOUT)),
+        "Graph is incomplete: the time limit",
+    );
 }
 
 #[test]
@@ -174,8 +173,10 @@ fn a_sometimes_property_needs_an_example_within_the_bound() {
     let model = || Graph::line().sometimes("reaches 5", |_, &state| state == 5);
     check!(model(), Config::new().up_to_depth(6));
 
-    let message = failure(|| check!(model(), Config::new().up_to_depth(5)));
-    assert!(message.starts_with("Graph is vacuous up to depth 5: no state satisfies `reaches 5`"), "{message}");
+    failure_starts(
+        || check!(model(), Config::new().up_to_depth(5)),
+        "Graph is vacuous up to depth 5: no state satisfies `reaches 5`",
+    );
 
     // The failure of such a property is the absence of an example.
     assert!(!check!(model(), Config::new().up_to_depth(5).expect_failure("reaches 5")).is_exhaustive);
@@ -187,11 +188,12 @@ fn an_expected_failure_must_occur_within_the_bound() {
     let config = Config::new().expect_failure("below 5");
     check!(model(), config.clone().up_to_states(6));
 
-    let early = failure(|| check!(model(), config.clone().up_to_states(5)));
-    assert!(early.starts_with("Graph is vacuous up to 5 states: `below 5` was expected to fail"), "{early}");
+    failure_starts(
+        || check!(model(), config.clone().up_to_states(5)),
+        "Graph is vacuous up to 5 states: `below 5` was expected to fail",
+    );
 
-    let other = failure(|| check!(model(), config.up_to_states(8)));
-    assert!(other.starts_with("Graph violates `below 7`"), "{other}");
+    failure_starts(|| check!(model(), config.up_to_states(8)), "Graph violates `below 7`");
 }
 
 #[test]
@@ -200,8 +202,7 @@ fn a_dead_end_or_a_loop_within_the_bound_violates_liveness() {
     let with_loop = Graph::new(|state| vec![0, state + 2]);
     for model in [dead_end, with_loop] {
         let model = model.eventually("reaches 4", |_, &state| state == 4);
-        let message = failure(|| check!(model, Config::new().up_to_depth(5)));
-        assert!(message.starts_with("Graph violates `reaches 4` (eventually)"), "{message}");
+        failure_starts(|| check!(model, Config::new().up_to_depth(5)), "Graph violates `reaches 4` (eventually)");
     }
 }
 
@@ -237,8 +238,10 @@ fn a_wrong_symmetry_hides_no_violation_within_the_bound() {
     // The reduction keeps only the states in which the first lamps are on.
     let model =
         Lamps::new().with(Property::always("not only the last", |_, lit: &Lit| lit.0 != [false, false, false, true]));
-    let message = failure(|| check!(Adapted::new(model).symmetric(), Config::new().symmetry().up_to_depth(3)));
-    assert!(message.starts_with("Lamps violates `not only the last`"), "{message}");
+    failure_starts(
+        || check!(Adapted::new(model).symmetric(), Config::new().symmetry().up_to_depth(3)),
+        "Lamps violates `not only the last`",
+    );
 }
 
 #[test]

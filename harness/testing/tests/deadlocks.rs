@@ -1,49 +1,32 @@
 //! A test asks for deadlocks to be reported.
 
 use crate::graph::{Graph, Player};
-use crate::models::{Lamps, failure};
-use proofmark_testing::stateright::{Model, Property};
+use crate::machine::Machine;
+use crate::models::Lamps;
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::{Actors, Adapted, Config, check, checker, drive};
 
-/// A plain model that ends in 1 or in 3.
-struct Ending;
-
-impl Model for Ending {
-    type State = u8;
-    type Action = u8;
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u8, actions: &mut Vec<u8>) {
-        actions.extend(1..=3);
-    }
-
-    fn next_state(&self, &state: &u8, target: u8) -> Option<u8> {
-        matches!((state, target), (0, 1 | 2) | (2, 3)).then_some(target)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("fine", |_, _| true)]
-    }
+/// Returns a plain model that ends in 1 or in 3.
+fn ending() -> Machine<u8, u8> {
+    let next = |&state: &u8, target| matches!((state, target), (0, 1 | 2) | (2, 3)).then_some(target);
+    Machine::new(|_| vec![1, 2, 3], next).always("fine", |_, _| true)
 }
 
 #[test]
 fn a_deadlock_is_reported_only_on_request() {
-    check!(Ending);
+    check!(ending());
 
     let forbidding = Config::new().forbid_deadlock();
     for config in [forbidding.clone(), forbidding.clone().depth_first(), forbidding.clone().simulate(10)] {
-        let message = failure(|| check!(Ending, config));
-        assert!(message.starts_with("Ending violates `deadlock`") && message.contains("`ends_only_if`"), "{message}");
+        let message = failure(|| check!(ending(), config));
+        assert!(message.starts_with("Machine violates `deadlock`") && message.contains("`ends_only_if`"), "{message}");
     }
-    check!(Ending, forbidding.expect_failure("deadlock"));
+    check!(ending(), forbidding.expect_failure("deadlock"));
 }
 
 #[test]
 fn a_deadlock_is_a_discovery() {
-    let checker = checker!(Ending, Config::new().forbid_deadlock());
+    let checker = checker!(ending(), Config::new().forbid_deadlock());
     assert_eq!(checker.assert_any_discovery("deadlock").into_states(), [0, 1]);
     checker.assert_discovery("deadlock", [2, 3]);
     assert!(failure(|| checker.assert_discovery("deadlock", [2])).ends_with("the last state is not a deadlock"));
@@ -59,22 +42,21 @@ fn a_stutter_the_boundary_and_the_bound_are_no_deadlocks() {
 
 #[test]
 fn an_adapted_model_names_the_states_in_which_it_may_end() {
-    check!(Adapted::new(Ending).ends_only_if(|&state| state % 2 == 1), Config::new().forbid_deadlock());
+    check!(Adapted::new(ending()).ends_only_if(|&state| state % 2 == 1), Config::new().forbid_deadlock());
 
-    let checker = checker!(Adapted::new(Ending).ends_only_if(|&state| state == 1));
+    let checker = checker!(Adapted::new(ending()).ends_only_if(|&state| state == 1));
     assert_eq!(checker.assert_any_discovery("deadlock").into_states(), [0, 2, 3]);
 }
 
 #[test]
 #[should_panic(expected = "a model can have only one `ends_only_if`")]
 fn a_second_condition_for_the_end_is_refused() {
-    check!(Adapted::new(Ending).ends_only_if(|&state| state == 1).ends_only_if(|_| true));
+    check!(Adapted::new(ending()).ends_only_if(|&state| state == 1).ends_only_if(|_| true));
 }
 
 #[test]
 fn an_actor_model_names_the_states_in_which_it_may_end() {
-    let message = failure(|| check!(Player::rally(), Config::new().forbid_deadlock()));
-    assert!(message.starts_with("Player violates `deadlock`"), "{message}");
+    failure_starts(|| check!(Player::rally(), Config::new().forbid_deadlock()), "Player violates `deadlock`");
 
     check!(Actors::new(Player::rally()).ends_only_if(|state| *state.actor_states[1] == 3));
     let checker = checker!(Actors::new(Player::rally()).ends_only_if(|state| *state.actor_states[1] == 5));
@@ -82,9 +64,9 @@ fn an_actor_model_names_the_states_in_which_it_may_end() {
 }
 
 #[test]
-#[should_panic(expected = "Ending violates `deadlock`")]
+#[should_panic(expected = "Machine violates `deadlock`")]
 fn a_driver_reports_a_deadlock_of_its_model() {
-    drive!(Ending, Config::new().forbid_deadlock())
+    drive!(ending(), Config::new().forbid_deadlock())
         .create(|_| Ok(0))
         .perform(|state, &target, _| {
             *state = target;

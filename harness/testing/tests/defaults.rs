@@ -1,14 +1,24 @@
 //! Broken models that must fail `check!` with its default settings, each with a correct twin.
 
-use crate::models::failure;
+use crate::machine::Machine;
+use proofmark_test_support::reports::failure;
 use proofmark_testing::stateright::{Model, Property};
 use proofmark_testing::vocabulary::{Adapted, Checkable, Describe, Value};
 use proofmark_testing::{Config, check, checker, drive};
 use std::hash::{Hash, Hasher};
 
 /// A client sends a request, and the server may turn it away. Each step takes a tick, and the boundary limits the ticks.
-struct Retries {
-    counts_refusals: bool,
+fn retries(counts_refusals: bool) -> Machine<Request, &'static str> {
+    let actions = |state: &Request| match state {
+        Request { is_served: true, .. } => Vec::new(),
+        Request { refusals: ..2, .. } => vec!["serve", "refuse"],
+        _ => vec!["serve"],
+    };
+    let next = move |state: &Request, action| {
+        let refusals = state.refusals + u8::from(action == "refuse" && counts_refusals);
+        Some(Request { clock: state.clock + 1, refusals, is_served: action == "serve" })
+    };
+    Machine::new(actions, next).within(|state| state.clock <= 20).eventually("served", |_, state| state.is_served)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -18,47 +28,16 @@ struct Request {
     is_served: bool,
 }
 
-impl Model for Retries {
-    type State = Request;
-    type Action = &'static str;
-
-    fn init_states(&self) -> Vec<Request> {
-        vec![Request::default()]
-    }
-
-    fn actions(&self, state: &Request, actions: &mut Vec<&'static str>) {
-        if !state.is_served {
-            actions.push("serve");
-            if state.refusals < 2 {
-                actions.push("refuse");
-            }
-        }
-    }
-
-    fn next_state(&self, state: &Request, action: &'static str) -> Option<Request> {
-        let refusals = state.refusals + u8::from(action == "refuse" && self.counts_refusals);
-        Some(Request { clock: state.clock + 1, refusals, is_served: action == "serve" })
-    }
-
-    fn within_boundary(&self, state: &Request) -> bool {
-        state.clock <= 20
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::eventually("served", |_, state: &Request| state.is_served)]
-    }
-}
-
 /// The server forgets to count its refusals, so it can refuse for ever while the clock ticks.
 #[test]
 #[should_panic(expected = "partly-tested:served")]
 fn broken_livelock_while_the_clock_ticks() {
-    check!(Retries { counts_refusals: false });
+    check!(retries(false));
 }
 
 #[test]
 fn correct_retries_end() {
-    check!(Retries { counts_refusals: true });
+    check!(retries(true));
 }
 
 /// Two threads take two locks. The state has the number of steps that each has taken.
@@ -146,7 +125,7 @@ fn a_helper_that_would_drop_the_rule_is_refused() {
     }
 
     let of_described = refusals(|| Locks { orders: [[0, 1], [1, 0]] });
-    let of_adapted = refusals(|| Adapted::new(Delivery { removes_duplicates: true }).ends_only_if(|_| false));
+    let of_adapted = refusals(|| Adapted::new(delivery(true)).ends_only_if(|_| false));
     for message in of_described.into_iter().chain(of_adapted) {
         assert!(message.contains("Make the function require `M: Describe`"), "{message}");
     }
@@ -158,13 +137,23 @@ fn a_helper_for_plain_models_needs_no_description() {
         check!(model);
     }
 
-    verify(Delivery { removes_duplicates: true });
+    verify(delivery(true));
 }
 
 /// Three producers fill a log. It is compacted when each has written half of its entries.
-struct CompactedLog {
-    entries: u8,
-    loses_an_entry: bool,
+fn compacted_log(loses_an_entry: bool) -> Machine<Written, usize> {
+    const ENTRIES: u8 = 40;
+    const COMPACT: usize = 3;
+    let next = move |state: &Written, action| {
+        let mut next = state.clone();
+        match action {
+            COMPACT if state.counts == [ENTRIES / 2; 3] => next.has_lost |= loses_an_entry,
+            producer @ 0..COMPACT if state.counts[producer] < ENTRIES => next.counts[producer] += 1,
+            _ => return None,
+        }
+        Some(next)
+    };
+    Machine::new(|_| (0..=COMPACT).collect(), next).always("nothing is lost", |_, state| !state.has_lost)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -180,50 +169,31 @@ impl Hash for Written {
     }
 }
 
-const COMPACT: usize = 3;
-
-impl Model for CompactedLog {
-    type State = Written;
-    type Action = usize;
-
-    fn init_states(&self) -> Vec<Written> {
-        vec![Written::default()]
-    }
-
-    fn actions(&self, _: &Written, actions: &mut Vec<usize>) {
-        actions.extend(0..=COMPACT);
-    }
-
-    fn next_state(&self, state: &Written, action: usize) -> Option<Written> {
-        let mut next = state.clone();
-        match action {
-            COMPACT if state.counts == [self.entries / 2; 3] => next.has_lost |= self.loses_an_entry,
-            producer @ 0..COMPACT if state.counts[producer] < self.entries => next.counts[producer] += 1,
-            _ => return None,
-        }
-        Some(next)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("nothing is lost", |_, state: &Written| !state.has_lost)]
-    }
-}
-
 /// The model has 69,000 states, more than the sample of a search by fingerprints. Its `Hash` omits the field that shows the bug.
 #[test]
 #[should_panic(expected = "violates `nothing is lost`")]
 fn broken_hash_omits_a_field() {
-    check!(CompactedLog { entries: 40, loses_an_entry: true });
+    check!(compacted_log(true));
 }
 
 #[test]
 fn correct_compacted_log() {
-    check!(CompactedLog { entries: 40, loses_an_entry: false });
+    check!(compacted_log(false));
 }
 
 /// A message is delivered, and may be delivered again before its acknowledgement arrives.
-struct Delivery {
-    removes_duplicates: bool,
+fn delivery(removes_duplicates: bool) -> Machine<Inbox, &'static str> {
+    let actions = |state: &Inbox| match state {
+        Inbox { is_acknowledged: true, .. } => Vec::new(),
+        Inbox { is_seen: true, .. } => vec!["deliver", "acknowledge"],
+        _ => vec!["deliver"],
+    };
+    let next = move |state: &Inbox, action| match action {
+        "acknowledge" => Some(Inbox { is_acknowledged: true, ..*state }),
+        _ if state.is_seen && removes_duplicates => Some(state.clone()),
+        _ => Some(Inbox { is_seen: true, times_applied: state.times_applied + 1, ..*state }),
+    };
+    Machine::new(actions, next).always("at most once", |_, state| state.times_applied <= 1)
 }
 
 #[derive(Clone, Debug, Default)]
@@ -246,44 +216,14 @@ impl Hash for Inbox {
     }
 }
 
-impl Model for Delivery {
-    type State = Inbox;
-    type Action = &'static str;
-
-    fn init_states(&self) -> Vec<Inbox> {
-        vec![Inbox::default()]
-    }
-
-    fn actions(&self, state: &Inbox, actions: &mut Vec<&'static str>) {
-        if !state.is_acknowledged {
-            actions.push("deliver");
-            actions.extend(state.is_seen.then_some("acknowledge"));
-        }
-    }
-
-    fn next_state(&self, state: &Inbox, action: &'static str) -> Option<Inbox> {
-        let mut next = state.clone();
-        if action == "acknowledge" {
-            next.is_acknowledged = true;
-        } else if !(state.is_seen && self.removes_duplicates) {
-            (next.is_seen, next.times_applied) = (true, state.times_applied + 1);
-        }
-        Some(next)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("at most once", |_, state: &Inbox| state.times_applied <= 1)]
-    }
-}
-
 /// A duplicate is applied twice. The checker generates that state, and merges it with one that keeps the property.
 #[test]
 #[should_panic(expected = "violates `at most once`")]
 fn broken_property_reads_a_field_that_eq_omits() {
-    check!(Delivery { removes_duplicates: false });
+    check!(delivery(false));
 }
 
 #[test]
 fn correct_delivery() {
-    check!(Delivery { removes_duplicates: true });
+    check!(delivery(true));
 }

@@ -1,7 +1,8 @@
 //! `checker!` returns examples and counterexamples, and judges given paths.
 
 use crate::graph::{Graph, Player};
-use crate::models::{Lamps, Lit, failure};
+use crate::models::{Lamps, Lit};
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::stateright::actor::ActorModelAction::Deliver;
 use proofmark_testing::stateright::{Checker, Expectation, Model, Property};
 use proofmark_testing::{Actors, Adapted, Config, check, checker};
@@ -134,8 +135,7 @@ fn a_limit_never_looks_like_the_absence_of_a_discovery() {
 #[test]
 fn a_property_that_was_not_tested_has_no_answer() {
     let model = Graph { boundary: 3, ..Graph::line() }.eventually("reaches 9", |_, &state| state == 9);
-    let message = failure(|| checker!(model).discovery("reaches 9"));
-    assert!(message.starts_with("Graph is vacuous: `reaches 9` was not tested"), "{message}");
+    failure_starts(|| checker!(model).discovery("reaches 9"), "Graph is vacuous: `reaches 9` was not tested");
 }
 
 #[test]

@@ -7,12 +7,10 @@ mod gaps;
 mod generated;
 mod large_models;
 pub(crate) mod log;
-mod machine;
 mod pins;
 mod process;
 #[path = "crash_points/reference.rs"]
 mod reference;
 mod sizes;
-mod twins;
 mod unusual_models;
 mod verdicts;

@@ -1,9 +1,11 @@
 //! The messages and files of checks that fail.
 
-use crate::models::{Counter, Lamps, Lit, failure};
+use crate::machine::Machine;
+use crate::models::{Lamps, Lit, counting};
 use proofmark_check::counterexample_file::Saved;
+use proofmark_test_support::reports::{failure, failure_starts, line_of};
 use proofmark_testing::check;
-use proofmark_testing::stateright::{Model, Property};
+use proofmark_testing::stateright::Property;
 use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
@@ -29,13 +31,13 @@ fn a_violation_has_its_steps_its_file_and_its_page() {
     assert!(message.contains(concat!("panicked at ", file!())), "{message}");
     assert!(message.contains("\n  2  lamp 1 is switched on\n"), "{message}");
 
-    let path = Path::new(message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap());
+    let path = Path::new(line_of(&message, "saved as: "));
     let saved: Saved = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     assert_eq!(saved.property, "at most one");
     assert_eq!(saved.steps.len(), 3);
     assert_eq!(fs::read_to_string(path.with_file_name(".gitignore")).unwrap(), "*\n");
 
-    let page = message.lines().find_map(|line| line.strip_prefix("page: ")).unwrap();
+    let page = line_of(&message, "page: ");
     assert!(page.starts_with(path.with_extension("").to_str().unwrap()) && Path::new(page).is_file(), "{message}");
     assert!(message.contains(".html\nrepeat: "), "{message}");
 }
@@ -45,7 +47,7 @@ fn a_violation_has_its_steps_its_file_and_its_page() {
 fn a_violation_is_saved_again_if_its_file_is_open_or_damaged() {
     let directory = tempfile::tempdir().unwrap();
     let first = violation_in(directory.path());
-    let path = first.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let path = line_of(&first, "saved as: ");
     let text = fs::read_to_string(path).unwrap();
 
     fs::write(path, "damaged").unwrap();
@@ -68,48 +70,27 @@ fn a_violation_is_shown_even_if_it_cannot_be_saved() {
 
 #[test]
 fn a_property_that_was_never_tested_fails() {
-    check!(Counter { boundary: 3 });
+    check!(counting(3));
 
-    let message = failure(|| check!(Counter { boundary: 2 }));
-    assert!(message.starts_with("Counter is vacuous: no state satisfies `reaches 3`\n"), "{message}");
+    failure_starts(|| check!(counting(2)), "Machine is vacuous: no state satisfies `reaches 3`\n");
 }
 
 #[test]
 fn the_name_of_a_property_stays_text() {
     let model = Lamps::new().with(Property::always("a\n::error::b", |_, _| false));
-    let message = failure(|| check!(model));
-    assert!(message.starts_with("Lamps violates `a\\n::error::b`"), "{message}");
-}
-
-/// A model whose only state has a long text and many fields.
-struct Huge;
-
-impl Model for Huge {
-    type State = (String, Vec<String>);
-    type Action = ();
-
-    fn init_states(&self) -> Vec<Self::State> {
-        vec![("x".repeat(5_000), (0..500).map(|index| format!("entry {index}")).collect())]
-    }
-
-    fn actions(&self, _: &Self::State, _: &mut Vec<()>) {}
-
-    fn next_state(&self, _: &Self::State, (): ()) -> Option<Self::State> {
-        None
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("is empty", |_, (text, _): &Self::State| text.is_empty())]
-    }
+    failure_starts(|| check!(model), "Lamps violates `a\\n::error::b`");
 }
 
 #[test]
 fn a_huge_state_is_shortened_in_the_report_and_whole_on_the_page() {
-    let message = failure(|| check!(Huge));
+    // The only state has a long text and many fields.
+    let state = ("x".repeat(5_000), (0..500).map(|index| format!("entry {index}")).collect::<Vec<_>>());
+    let huge = Machine::new(|_| Vec::new(), |_, ()| None).starting_in(vec![state]);
+    let message = failure(|| check!(huge.always("is empty", |_, (text, _)| text.is_empty())));
     assert!(message.len() < 10_000 && message.contains("xxx…\n"), "{message}");
     assert!(message.contains("\"entry 98\"\n       and 401 more\n"), "{message}");
 
-    let page = message.lines().find_map(|line| line.strip_prefix("page: ")).unwrap();
+    let page = line_of(&message, "page: ");
     let page = fs::read_to_string(page).unwrap();
     assert!(page.contains(&"x".repeat(5_000)) && page.contains("entry 499"));
 }

@@ -1,8 +1,8 @@
 //! A promise that was not checked fails the test, unless the test accepts that gap by name.
 
 use crate::graph::Graph;
-use crate::models::failure;
 use proofmark_engine::internal::gaps::KINDS;
+use proofmark_test_support::reports::{failure, failure_starts};
 #[cfg(feature = "crash-points")]
 use proofmark_testing::crash_points::internal as crash_points;
 use proofmark_testing::{Config, check, checker};
@@ -21,8 +21,8 @@ fn livelock() -> Graph {
 
 #[test]
 fn a_livelock_that_the_boundary_hides_is_incomplete() {
-    let message = failure(|| check!(livelock()));
-    assert!(message.starts_with("Graph is incomplete: the model's boundary leaves `served` only partly"), "{message}");
+    let message =
+        failure_starts(|| check!(livelock()), "Graph is incomplete: the model's boundary leaves `served` only partly");
     assert!(message.contains(r#"add `.accept(["partly-tested:served"])`"#), "{message}");
 
     failure(|| check!(livelock(), Config::new().accept(["partly-tested:fine"])));
@@ -55,13 +55,7 @@ fn a_violation_cannot_be_accepted() {
 
 #[test]
 fn the_manual_lists_each_kind_with_its_tools_and_its_verdict() {
-    let (_, section) = include_str!("../../../docs/reference/verdicts.md")
-        .split_once(
-            "
-## Gaps
-",
-        )
-        .unwrap();
+    let (_, section) = include_str!("../../../docs/reference/verdicts.md").split_once("\n## Gaps\n").unwrap();
     let rows = section.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with("| `"));
     let rows: Vec<Vec<_>> =
         rows.map(|row| row.split('|').map(|cell| cell.trim_matches([' ', '`', '*'])).collect()).collect();

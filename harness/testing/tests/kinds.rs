@@ -1,6 +1,7 @@
 //! `check!` selects the search by the type of the model.
 
-use crate::models::{Lamps, Lit, failure};
+use crate::models::{Lamps, Lit};
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::stateright::actor::{Actor, ActorModel, Id, Out};
 use proofmark_testing::stateright::{Checker, Expectation, Model, Property};
 use proofmark_testing::vocabulary::{Describe, Value};
@@ -20,8 +21,7 @@ fn a_plain_model_has_the_counts_of_stateright() {
 #[test]
 fn an_adapted_model_has_its_fairness() {
     let model = Lamps::new().with(Property::eventually("ends bright", |_, lit: &Lit| lit.count() == 4));
-    let message = failure(|| check!(Adapted::new(model.clone())));
-    assert!(message.starts_with("Lamps violates `ends bright` (eventually):"), "{message}");
+    failure_starts(|| check!(Adapted::new(model.clone())), "Lamps violates `ends bright` (eventually):");
 
     check!(Adapted::new(model).weakly_fair_per("each lamp", |&lamp| Some(lamp)));
 }
@@ -114,8 +114,7 @@ fn an_actor_model_is_shown_by_its_actors() {
         actors.property(Expectation::Always, "silence", |_, state| !*state.actor_states[0])
     };
 
-    let message = failure(|| check!(model()));
-    assert!(message.starts_with("Greeter violates `silence` (always):"), "{message}");
+    let message = failure_starts(|| check!(model()), "Greeter violates `silence` (always):");
     assert!(message.contains("actor0"), "{message}");
     assert_eq!(failure(|| check!(Actors::new(model()))), message);
 }

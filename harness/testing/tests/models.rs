@@ -1,8 +1,7 @@
 //! Small models for the tests.
 
+use crate::machine::Machine;
 use proofmark_testing::stateright::{Model, Property, Representative};
-use std::fmt::Debug;
-use std::panic::{self, AssertUnwindSafe};
 
 /// Four lamps that are switched on one by one.
 #[derive(Clone)]
@@ -66,41 +65,16 @@ impl Model for Lamps {
     }
 }
 
-/// Counts for ever, and is checked up to its boundary.
-pub(crate) struct Counter {
-    pub(crate) boundary: u64,
+/// Returns a model that counts for ever, and is checked up to its boundary.
+pub(crate) fn counting(boundary: u64) -> Machine<u64, ()> {
+    let model = Machine::new(|_| vec![()], |count: &u64, ()| Some(count + 1)).within(move |&count| count <= boundary);
+    model.with(Property::sometimes("reaches 3", |_, &count| count == 3))
 }
 
-impl Model for Counter {
-    type State = u64;
-    type Action = ();
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u64, actions: &mut Vec<()>) {
-        actions.push(());
-    }
-
-    fn next_state(&self, count: &u64, (): ()) -> Option<u64> {
-        Some(count + 1)
-    }
-
-    fn within_boundary(&self, count: &u64) -> bool {
-        *count <= self.boundary
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::sometimes("reaches 3", |_, &count| count == 3)]
-    }
-}
-
-/// Returns the message with which a check fails.
-pub(crate) fn failure<T: Debug>(check: impl FnOnce() -> T) -> String {
-    let panic = panic::catch_unwind(AssertUnwindSafe(check)).expect_err("the check has passed");
-    match panic.downcast_ref::<&str>() {
-        Some(&message) => message.to_owned(),
-        None => *panic.downcast().expect("the panic has a message"),
-    }
+/// Returns the next state of a model whose actions select one of its counters.
+#[expect(clippy::unnecessary_wraps, reason = "a model may disable an action")]
+pub(crate) fn increment<const N: usize>(counters: &[u32; N], at: usize) -> Option<[u32; N]> {
+    let mut next = *counters;
+    next[at] += 1;
+    Some(next)
 }

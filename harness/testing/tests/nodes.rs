@@ -3,9 +3,7 @@
 mod backup;
 mod catching_up;
 mod commitment;
-mod contests;
 mod contract;
-mod defaults;
 pub(crate) mod files;
 mod gaps;
 mod lease;
@@ -18,8 +16,8 @@ mod sizes;
 mod staying_down;
 mod verdicts;
 
+use proofmark_test_support::reports::failure_starts;
 use proofmark_testing::nodes::{Coverage, Nodes};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Requires a pass without a gap.
 #[track_caller]
@@ -51,18 +49,7 @@ fn is_incomplete<N, S>(test: Nodes<N, S>, reason: &str) {
 
 #[track_caller]
 fn fails_with<N, S>(test: Nodes<N, S>, start: &str) -> String {
-    let report = failure(test);
-    assert!(report.starts_with(start), "{report}");
-    report
-}
-
-#[track_caller]
-fn failure<N, S>(test: Nodes<N, S>) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(|| test.assert_ok())).expect_err("the test has passed");
-    match panic.downcast_ref::<&str>() {
-        Some(&message) => message.to_owned(),
-        None => *panic.downcast().expect("the panic has a message"),
-    }
+    failure_starts(|| test.assert_ok(), start)
 }
 
 const STEPS: u64 = 25_000;

@@ -1,10 +1,12 @@
 //! The methods of `Config`.
 
-use crate::models::{Counter, Lamps, Lit, failure};
-use proofmark_testing::stateright::{Model, Property};
+use crate::machine::Machine;
+use crate::models::{Lamps, Lit, counting, increment};
+use proofmark_test_support::reports::{failure, failure_starts};
+use proofmark_testing::stateright::Property;
 use proofmark_testing::{Adapted, Config, check};
 use std::path::MAIN_SEPARATOR;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 #[test]
@@ -16,8 +18,8 @@ fn a_search_that_reaches_a_limit_fails() {
         (Config::new().time_limit(Duration::from_millis(1)), "time"),
     ];
     for (config, reason) in limits {
-        let message = failure(|| check!(Counter { boundary: u64::MAX }, config));
-        assert!(message.starts_with("Counter is incomplete: ") && message.contains(reason), "{message}");
+        let message = failure(|| check!(counting(u64::MAX), config));
+        assert!(message.starts_with("Machine is incomplete: ") && message.contains(reason), "{message}");
     }
 }
 
@@ -33,43 +35,20 @@ fn only_symmetry_changes_the_counts() {
     assert!(message.contains("the model has no symmetry") && message.contains("`Config::symmetry`"), "{message}");
 }
 
-/// Two counters below [`SIDE`]. It records the sum of each state that is judged.
-struct Square(Arc<Mutex<Vec<u64>>>);
-
-const SIDE: u64 = 260;
-
-impl Model for Square {
-    type State = [u64; 2];
-    type Action = usize;
-
-    fn init_states(&self) -> Vec<[u64; 2]> {
-        vec![[0, 0]]
-    }
-
-    fn actions(&self, counters: &[u64; 2], actions: &mut Vec<usize>) {
-        actions.extend((0..2).filter(|&at| counters[at] + 1 < SIDE));
-    }
-
-    fn next_state(&self, counters: &[u64; 2], at: usize) -> Option<[u64; 2]> {
-        let mut next = *counters;
-        next[at] += 1;
-        Some(next)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::<Self>::eventually("is full", |model, counters| {
-            model.0.lock().unwrap().push(counters[0] + counters[1]);
-            *counters == [SIDE - 1; 2]
-        })]
-    }
-}
-
 #[test]
 fn a_large_model_is_finished_depth_first_by_default() {
+    const SIDE: u32 = 260;
+    /// The sum of each state that is judged.
+    static SUMS: Mutex<Vec<u32>> = Mutex::new(Vec::new());
+    let square = Machine::new(|counters: &[u32; 2]| (0..2).filter(|&at| counters[at] + 1 < SIDE).collect(), increment);
+    let square = square.eventually("is full", |_, counters| {
+        SUMS.lock().unwrap().push(counters[0] + counters[1]);
+        *counters == [SIDE - 1; 2]
+    });
+
     let is_breadth_first = |config: Config| {
-        let sums = Arc::default();
-        assert_eq!(check!(Square(Arc::clone(&sums)), config.threads(1)).distinct_states, SIDE * SIDE);
-        sums.lock().unwrap().is_sorted()
+        assert_eq!(check!(square.clone(), config.threads(1)).distinct_states, u64::from(SIDE * SIDE));
+        std::mem::take(&mut *SUMS.lock().unwrap()).is_sorted()
     };
     assert!(!is_breadth_first(Config::new()));
     assert!(is_breadth_first(Config::new().breadth_first()));
@@ -98,8 +77,7 @@ fn exactly_the_expected_properties_must_fail() {
     let both = one.clone().expect_failure("dim");
     check!(with_two_violations(), both.clone());
 
-    let other = failure(|| check!(with_two_violations(), one));
-    assert!(other.starts_with("Lamps violates `dim`"), "{other}");
+    let other = failure_starts(|| check!(with_two_violations(), one), "Lamps violates `dim`");
     assert_eq!(other.matches("saved as: ").count(), 1, "{other}");
 
     let holding = failure(|| check!(with_two_violations(), both.clone().expect_failure("all are on")));
@@ -115,6 +93,5 @@ fn a_name_is_used_in_the_message_and_the_file() {
     let file = format!("counterexamples{MAIN_SEPARATOR}hall-4-");
     assert!(message.starts_with("hall-4 violates") && message.contains(&file), "{message}");
 
-    let refusal = failure(|| check!(Lamps::new(), Config::new().name("../hall")));
-    assert!(refusal.starts_with("invalid model name"), "{refusal}");
+    failure_starts(|| check!(Lamps::new(), Config::new().name("../hall")), "invalid model name");
 }

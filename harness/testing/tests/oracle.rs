@@ -3,10 +3,11 @@
 //! The code interprets its model's table and logs every call. The oracle then judges those logs by brute force.
 //! `ORACLE_SEEDS` sets the number of tables for each test.
 
+use crate::machine::Machine;
 use fastrand::Rng;
+use proofmark_base::Verdict;
 use proofmark_engine::internal::gaps::KINDS;
-use proofmark_engine::internal::link::{Link, Outcome, Replay, Verdict};
-use proofmark_testing::stateright::Model;
+use proofmark_engine::internal::link::{Link, Outcome, Replay};
 use proofmark_testing::{Config, drive};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -15,13 +16,13 @@ use std::sync::{Arc, Mutex};
 fn correct_code_gets_a_complete_tour_and_true_counts() {
     for_random_cases(|case, _| {
         let (outcome, logs) = run(&case);
-        let is_complete = matches!(outcome.verdict, Verdict::Conforms | Verdict::Vacuous(_));
+        let is_complete = matches!(outcome.verdict, Verdict::Ok | Verdict::Vacuous);
         assert!(is_complete || text(&outcome).contains(WITHHELD), "{}", text(&outcome));
         assert_eq!(outcome.coverage.is_complete, is_complete);
         check_requests(&case, &outcome, &logs);
         check_counts(&case, &outcome, &logs);
         check_threads(&case, &outcome);
-        matches!(outcome.verdict, Verdict::Conforms)
+        outcome.verdict == Verdict::Ok
     });
 }
 
@@ -36,9 +37,9 @@ fn a_search_that_is_cut_short_says_so() {
         }
 
         let (outcome, logs) = run(&case);
-        assert!(!matches!(outcome.verdict, Verdict::Diverges(_)), "{}", text(&outcome));
+        assert!(outcome.divergence.is_none(), "{}", text(&outcome));
         let is_cut = !outcome.coverage.is_complete;
-        assert_eq!(matches!(outcome.verdict, Verdict::Incomplete(_)), is_cut && case.sample.is_none());
+        assert_eq!(outcome.verdict == Verdict::Incomplete, is_cut && case.sample.is_none());
         check_requests(&case, &outcome, &logs);
         check_counts(&case, &outcome, &logs);
         check_threads(&case, &outcome);
@@ -60,8 +61,8 @@ fn correct_code_that_continues_beyond_the_boundary_never_diverges() {
         case.stops_at_boundary = false;
 
         let (outcome, _) = run(&case);
-        assert!(!matches!(outcome.verdict, Verdict::Diverges(_)), "{}", text(&outcome));
-        matches!(outcome.verdict, Verdict::Incomplete(_))
+        assert!(outcome.divergence.is_none(), "{}", text(&outcome));
+        outcome.verdict == Verdict::Incomplete
     });
 }
 
@@ -76,7 +77,7 @@ fn a_wrong_transition_is_found_shrunk_and_replayed() {
         let broken = Case { bug: Some(bug), ..case.clone() };
 
         let (outcome, _) = run(&broken);
-        let Verdict::Diverges(found) = &outcome.verdict else { panic!("{bug:?}: {}", text(&outcome)) };
+        let Some(found) = &outcome.divergence else { panic!("{bug:?}: {}", text(&outcome)) };
         assert!(!found.text().contains("flaky"), "{}", found.text());
         check_threads(&broken, &outcome);
         let steps = found.transcript.steps.len() - 1;
@@ -86,11 +87,11 @@ fn a_wrong_transition_is_found_shrunk_and_replayed() {
 
         let (_, saved) = found.saved("table");
         let logs = Logs::default();
-        let replay = link(&broken, &logs).replay(&saved, &()).unwrap();
+        let replay = link(&broken, &logs, 1).replay(&saved, &()).unwrap();
         let Replay::Fails(again) = replay else { panic!("{replay:?}") };
         assert_eq!(again.explanation(), found.explanation());
         assert_eq!(logs.lock().unwrap()[0].calls[steps - 1], bug);
-        assert!(matches!(link(&case, &logs).replay(&saved, &()), Ok(Replay::Passes { .. })));
+        assert!(matches!(link(&case, &logs, 1).replay(&saved, &()), Ok(Replay::Passes { .. })));
         true
     });
 }
@@ -170,7 +171,7 @@ fn check_counts(case: &Case, outcome: &Outcome, logs: &[Log]) {
             let excluded = all.difference(&taken).filter(|step| case.role(step.action) == Role::Excluded);
             assert_eq!(coverage.excluded, excluded.count() as u64);
         }
-        if matches!(outcome.verdict, Verdict::Conforms) && coverage.transitions.is_some() {
+        if outcome.verdict == Verdict::Ok && coverage.transitions.is_some() {
             for step in all.iter().filter(|step| case.role(step.action) == Role::Requested) {
                 assert!(calls().filter_map(|call| call.result).any(|other| other.action == step.action));
             }
@@ -189,9 +190,7 @@ fn check_counts(case: &Case, outcome: &Outcome, logs: &[Log]) {
 }
 
 fn check_threads(case: &Case, on_one: &Outcome) {
-    let mut link = link(case, &Logs::default());
-    link.options.threads = 3;
-    let on_three = link.run(&()).unwrap();
+    let on_three = link(case, &Logs::default(), 3).run(&()).unwrap();
     assert_eq!(text(&on_three), text(on_one));
     assert_eq!(on_three.coverage, on_one.coverage);
 }
@@ -216,28 +215,23 @@ fn random_bug(case: &Case, rng: &mut Rng) -> Option<Call> {
 }
 
 fn text(outcome: &Outcome) -> String {
-    match &outcome.verdict {
-        Verdict::Conforms => "conforms".to_owned(),
-        Verdict::Diverges(divergence) => divergence.text(),
-        Verdict::Incomplete(reason) => format!("is incomplete: {reason}"),
-        Verdict::Vacuous(reason) => format!("is vacuous: {reason}"),
-        Verdict::WrongModel => unreachable!("a table has no properties"),
-    }
+    let Outcome { verdict, reason, divergence, .. } = outcome;
+    divergence.as_ref().map_or_else(|| format!("is {}: {reason}", verdict.name()), |divergence| divergence.text())
 }
 
 fn run(case: &Case) -> (Outcome, Vec<Log>) {
     let logs = Logs::default();
-    let outcome = link(case, &logs).run(&()).unwrap();
+    let outcome = link(case, &logs, 1).run(&()).unwrap();
     (outcome, std::mem::take(&mut logs.lock().unwrap()))
 }
 
 /// Returns the link of a case. It names only the roles that occur, since a driver without roles takes other paths.
-fn link(case: &Case, logs: &Logs) -> Link {
+fn link(case: &Case, logs: &Logs, threads: usize) -> Link {
     let Case { views, checks_results, .. } = *case;
     let shared = Arc::new(case.clone());
     let logs = Arc::clone(logs);
     // Asking the system for its memory would take longer than most tours. Random tables have all kinds of gaps.
-    let mut driver = drive!(Table(case.clone()), Config::new().max_memory(u64::MAX))
+    let mut driver = drive!(table(case), Config::new().max_memory(u64::MAX))
         .accept(KINDS.iter().map(|kind| kind.name))
         .create(move |&initial| Ok(Code::new(&shared, initial, &logs)))
         .perform(move |code, &action, step| {
@@ -277,7 +271,7 @@ fn link(case: &Case, logs: &Logs) -> Link {
         Some(steps) => driver.sample(steps),
         None => driver.walk_steps(if is_stuck { 0 } else { case.walk_steps }),
     };
-    Link::of(driver.threads(1).seed(case.seed).max_transitions(case.max_transitions))
+    Link::of(driver.threads(threads).seed(case.seed).max_transitions(case.max_transitions))
 }
 
 type State = usize;
@@ -541,27 +535,13 @@ fn improve(states: &mut Distances, state: State, distance: usize) -> bool {
     is_shorter
 }
 
-struct Table(Case);
-
-impl Model for Table {
-    type State = State;
-    type Action = Action;
-
-    fn init_states(&self) -> Vec<State> {
-        self.0.initial.clone()
-    }
-
-    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        actions.extend(&self.0.rows[*state].listed);
-    }
-
-    fn next_state(&self, state: &State, action: Action) -> Option<State> {
-        self.0.rows[*state].next.get(&action).copied()
-    }
-
-    fn within_boundary(&self, state: &State) -> bool {
-        *state < self.0.boundary
-    }
+fn table(case: &Case) -> Machine<State, Action> {
+    let Case { rows, initial, boundary, .. } = case.clone();
+    let listed: Vec<_> = rows.iter().map(|row| row.listed.clone()).collect();
+    let next = move |&state: &State, action| rows[state].next.get(&action).copied();
+    Machine::new(move |&state: &State| listed[state].clone(), next)
+        .starting_in(initial)
+        .within(move |&state| state < boundary)
 }
 
 /// An interpreter of the table. It is deterministic, but its choices depend on state that the model lacks.

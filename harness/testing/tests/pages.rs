@@ -1,11 +1,12 @@
 //! The page of a failed test, the command that repeats it, and the variables of the environment.
 
 use crate::driver::log::{Action, by_equality, correct, lossy, uncompared_lossy, with_effect};
-use crate::models::{Counter, Lamps, Lit, failure};
+use crate::models::{Lamps, Lit, counting};
+use proofmark_base::output;
 use proofmark_check::{Counterexample, Options, counterexample_file};
-use proofmark_engine::internal::output;
 use proofmark_engine::internal::page::{MARKUP, Page, keep_for_browser};
 use proofmark_engine::internal::search::request;
+use proofmark_test_support::reports::{assert_has, failure, line_of, printed};
 use proofmark_testing::stateright::actor::{Actor, ActorModel, Id, Network, Out};
 use proofmark_testing::stateright::{Expectation, Property};
 use proofmark_testing::{Config, check, checker, drive};
@@ -91,12 +92,12 @@ fn subject() {
         let calls = AtomicUsize::new(1);
         with_effect(move |_, action| assert!(action != Action::Crash || !calls.fetch_add(1, Relaxed).is_multiple_of(4)))
     };
-    let endless = || drive!(Counter { boundary: u64::MAX }).create(|_| Ok(())).perform(|(), (), _| Ok(()));
+    let endless = || drive!(counting(u64::MAX)).create(|_| Ok(())).perform(|(), (), _| Ok(()));
     match env::var("SUBJECT").unwrap_or_default().as_str() {
         "wrong model" => _ = check!(lamps(false)),
         "wrong checker" => checker!(lamps(false)).assert_no_discovery("few"),
         "walks" => _ = check!(lamps(false), Config::new().simulate(10)),
-        "endless" => _ = check!(Counter { boundary: u64::MAX }),
+        "endless" => _ = check!(counting(u64::MAX)),
         "wrong code" => _ = lossy().assert_ok(),
         "wrong code in a child" => _ = lossy().child_process().assert_ok(),
         "noisy code" => _ = noisy().assert_ok(),
@@ -138,20 +139,7 @@ impl Project {
 
     fn output(&self, command: &mut Command, subject: &str) -> String {
         command.env("SUBJECT", subject).env_remove("NEXTEST").env_remove("NEXTEST_TEST_NAME");
-        let output = command.current_dir(&self.0).output().unwrap();
-        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
-    }
-}
-
-#[track_caller]
-fn line_of<'a>(report: &'a str, start: &str) -> &'a str {
-    report.lines().find_map(|line| line.strip_prefix(start)).unwrap_or_else(|| panic!("no `{start}` in {report}"))
-}
-
-#[track_caller]
-fn assert_has(output: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(output.contains(part), "no `{part}` in {output}");
+        printed(command.current_dir(&self.0))
     }
 }
 
@@ -215,7 +203,7 @@ fn variables_set_the_seed_and_the_time() {
     }
 
     let limit = [("PROOFMARK_TIME_LIMIT", "20ms")];
-    assert_has(&project.run("endless", &limit), &["Counter is incomplete"]);
+    assert_has(&project.run("endless", &limit), &["Machine is incomplete"]);
     assert_has(&project.run("endless code", &limit), &["Log is incomplete: the runs reached their `time_limit`"]);
     let of_model = project.run("code of an endless model", &[("PROOFMARK_TIME_LIMIT", "0.000001ms")]);
     let (_, cut) = of_model.split_once("the check of the model's own properties was cut short: ").expect(&of_model);

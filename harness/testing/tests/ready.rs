@@ -2,11 +2,11 @@
 
 #![expect(clippy::unit_arg, reason = "the closures are shorter that way")]
 
+use proofmark_test_support::reports::{assert_has, failure, line_of};
 use proofmark_testing::driver::Result;
 use proofmark_testing::ready::{Log, Map};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, Range};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 type Tree = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -110,12 +110,7 @@ impl Deduplicating {
 /// Requires that a test fails with a report that has these parts, and returns the report.
 #[track_caller]
 fn assert_fails<T>(test: impl FnOnce() -> T, parts: &[&str]) -> String {
-    let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test should fail") };
-    let report = panic.downcast_ref::<String>().map_or_else(|| *panic.downcast_ref::<&str>().unwrap(), String::as_str);
-    for part in parts {
-        assert!(report.contains(part), "`{part}` is missing in:\n{report}");
-    }
-    report.to_owned()
+    assert_has(failure(test), parts)
 }
 
 #[test]
@@ -292,7 +287,7 @@ fn a_truncation_at_the_back_must_be_complete_when_it_returns() {
 fn a_pin_fails_until_its_bug_is_fixed() {
     let faulty = || map().remove(|tree, _| Ok(tree.clear()));
     let report = assert_fails(|| faulty().assert_ok(), &["Map diverges"]);
-    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&report, "saved as: ");
 
     assert_fails(|| faulty().seed(7).time_limit(std::time::Duration::MAX).pin_file(file).assert_ok(), &["pinned in: "]);
     map().remove(|tree, key| Ok(apply(tree, &(key, None)))).pin_file(file).assert_ok();

@@ -1,7 +1,7 @@
 //! A test runs random walks instead of a search.
 
 use crate::graph::{Graph, Player};
-use crate::models::failure;
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::{Config, check, checker};
 use std::time::Duration;
 
@@ -43,19 +43,22 @@ fn a_property_that_no_walk_has_tested_fails_the_test() {
         (Graph::line().eventually("is 9", |_, &state| state == 9), "`is 9` was not tested"),
     ];
     for (model, reason) in cases {
-        let message = failure(|| check!(model, config.clone()));
-        assert!(message.starts_with(&format!("Graph is vacuous in 3 random walks: {reason}")), "{message}");
+        failure_starts(|| check!(model, config.clone()), &format!("Graph is vacuous in 3 random walks: {reason}"));
     }
 
-    let empty = failure(|| check!(Graph { initial: Vec::new(), ..Graph::line() }.always("fine", |_, _| true), config));
-    assert!(empty.starts_with("Graph is vacuous: the model has no initial state"), "{empty}");
+    failure_starts(
+        || check!(Graph { initial: Vec::new(), ..Graph::line() }.always("fine", |_, _| true), config),
+        "Graph is vacuous: the model has no initial state",
+    );
 }
 
 #[test]
 fn a_timeout_is_not_a_bound() {
     let config = Config::new().simulate(u64::MAX).time_limit(Duration::from_millis(10));
-    let message = failure(|| check!(Graph::line().always("fine", |_, _| true), config));
-    assert!(message.starts_with("Graph is incomplete: the time limit"), "{message}");
+    let message = failure_starts(
+        || check!(Graph::line().always("fine", |_, _| true), config),
+        "Graph is incomplete: the time limit",
+    );
     assert!(message.contains("ask `simulate` for fewer walks"), "{message}");
 }
 
@@ -69,7 +72,6 @@ fn an_option_without_effect_is_refused() {
         (Config::new().seed(1), "`Config::seed` needs `Config::simulate`"),
     ];
     for (config, start) in cases {
-        let message = failure(|| check!(Graph::line(), config));
-        assert!(message.starts_with(start), "{message}");
+        failure_starts(|| check!(Graph::line(), config), start);
     }
 }

@@ -2,9 +2,10 @@
 //! in a child, whose address space is limited.
 #![cfg(target_os = "linux")]
 
-use crate::models::failure;
+use crate::machine::Machine;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::memory;
+use proofmark_test_support::reports::{assert_has, failure, line_of};
 use proofmark_testing::stateright::{Model, Property};
 use proofmark_testing::{Config, check, checker};
 use std::fmt::{self, Debug};
@@ -122,7 +123,7 @@ fn the_work_grows_in_proportion_to_the_actions() {
 fn a_search_ends_as_incomplete_below_the_limits_of_its_process() {
     for limit in ["-v", "-d"] {
         let report = Project::new().run_with(limit, "endless", None);
-        report.has(&["Table is incomplete: the memory limit of "]);
+        report.has(&["Machine is incomplete: the memory limit of "]);
         assert!(report.number("peak: ") < CAP_KIB * 1024 / 2, "{}", report.0);
     }
 }
@@ -145,7 +146,7 @@ fn subject() {
         "discoveries" => format!("discoveries: {}", checker!(Rules::new(1_000), limited.clone()).discoveries().len()),
         "1,000 actions" => wide(1_000),
         "10,000 actions" => wide(10_000),
-        "endless" => failure(|| check!(Table, config.exact())),
+        "endless" => failure(|| check!(table(), config.exact())),
         _ => return assert_eq!(check!(Wide(1)).distinct_states, 1),
     };
     println!("\n{message}\npeak: {}", memory::high_water());
@@ -183,9 +184,7 @@ struct Report(String);
 impl Report {
     #[track_caller]
     fn has(&self, parts: &[&str]) {
-        for part in parts {
-            assert!(self.0.contains(part), "no `{part}` in {}", self.0);
-        }
+        assert_has(&self.0, parts);
     }
 
     /// Requires a short message from a process that has kept its limit.
@@ -195,17 +194,12 @@ impl Report {
         assert!(self.number("peak: ") < MAX_MEMORY, "a peak of {} bytes", self.number("peak: "));
     }
 
-    #[track_caller]
-    fn line(&self, start: &str) -> &str {
-        self.0.lines().find_map(|line| line.strip_prefix(start)).unwrap_or_else(|| panic!("no `{start}` in {}", self.0))
-    }
-
     fn number(&self, start: &str) -> u64 {
-        self.line(start).parse().unwrap()
+        line_of(&self.0, start).parse().unwrap()
     }
 
     fn path(&self, start: &str) -> &Path {
-        Path::new(self.line(start))
+        Path::new(line_of(&self.0, start))
     }
 
     fn saved(&self) -> Saved {
@@ -354,28 +348,10 @@ impl Model for Wide {
     }
 }
 
-/// Has more states of 4 MB than fit into the memory of [`subject`].
-struct Table;
-
-impl Model for Table {
-    type State = (usize, String);
-    type Action = Tick;
-
-    fn init_states(&self) -> Vec<Self::State> {
-        vec![(0, "x".repeat(4_000_000))]
-    }
-
-    fn actions(&self, _: &Self::State, actions: &mut Vec<Tick>) {
-        actions.push(Tick);
-    }
-
-    fn next_state(&self, (writes, cells): &Self::State, _: Tick) -> Option<Self::State> {
-        Some((writes + 1, cells.clone()))
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("few writes", |_, (writes, _): &Self::State| *writes < 1_000)]
-    }
+/// Returns a model with more states of 4 MB than fit into the memory of [`subject`].
+fn table() -> Machine<(usize, String), Tick> {
+    let model = Machine::new(|_| vec![Tick], |(writes, cells): &(usize, String), _| Some((writes + 1, cells.clone())));
+    model.starting_in(vec![(0, "x".repeat(4_000_000))]).always("few writes", |_, (writes, _)| *writes < 1_000)
 }
 
 static LISTS: AtomicUsize = AtomicUsize::new(0);

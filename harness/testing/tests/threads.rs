@@ -3,9 +3,9 @@
 use crate::nodes::files::page_of;
 use loom::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
+use proofmark_test_support::reports::failure;
 use proofmark_testing::threads::Threads;
 use serde_json::json;
-use std::panic::catch_unwind;
 
 #[test]
 fn a_page_of_threads_for_the_browser() {
@@ -19,7 +19,7 @@ fn a_page_of_threads_for_the_browser() {
             .max_calls(2)
             .assert_ok()
     };
-    let report = *catch_unwind(test).unwrap_err().downcast::<String>().unwrap();
+    let report = failure(test);
     keep_for_browser(&report, env!("CARGO_TARGET_TMPDIR"), "threads");
 
     let page = page_of(&report);

@@ -1,7 +1,7 @@
 //! Discoveries, deadlocks and bounds in large models, where a depth-first search joins in.
 
 use crate::graph::Graph;
-use crate::models::failure;
+use proofmark_test_support::reports::failure_starts;
 use proofmark_testing::{Config, check, checker};
 
 /// The first state that is 30 steps from the root of a binary tree.
@@ -26,8 +26,7 @@ fn a_deep_counterexample_and_a_deep_example_begin_in_the_initial_state() {
         checker.assert_discovery(property, path.into_actions());
     }
 
-    let message = failure(|| checker.assert_properties());
-    assert!(message.starts_with("Graph violates `is no leaf`"), "{message}");
+    failure_starts(|| checker.assert_properties(), "Graph violates `is no leaf`");
 }
 
 #[test]

@@ -2,8 +2,9 @@
 
 use crate::fails;
 use crate::histories::{counter, losing_counter};
-use crate::processes::{INNER, inner_test};
-use proofmark_engine::internal::output::{END, START};
+use crate::processes::INNER;
+use proofmark_base::output::{END, START};
+use proofmark_test_support::reports::{file_in, line_of, printed, this_test};
 use proofmark_threads::Threads;
 use std::path::Path;
 use std::sync::atomic::Ordering::SeqCst;
@@ -12,7 +13,7 @@ use std::{env, fs};
 #[test]
 fn a_saved_failure_is_a_pin_with_readable_steps() {
     let report = fails(losing_counter(), &["\npage: ", "\nrepeat: PROOFMARK_PIN=", "`.pin_file(FILE)`"]);
-    let file = file_in(&report);
+    let file = &file_in(&report);
     let text = fs::read_to_string(file).unwrap();
     assert!(text.contains(r#""action": "main thread: get → 1""#), "{text}");
 
@@ -41,7 +42,7 @@ fn a_file_that_is_no_failure_of_threads_is_refused() {
 fn a_hang_has_a_page() {
     let test = Threads::loom(|| ()).operation("sleep", |_, _| std::thread::sleep(std::time::Duration::MAX));
     let report = fails(test.run_timeout(std::time::Duration::from_millis(200)), &["an interleaving hangs"]);
-    assert!(Path::new(report.lines().find_map(|line| line.strip_prefix("page: ")).unwrap()).is_file());
+    assert!(Path::new(line_of(&report, "page: ")).is_file());
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let found = run_inner("broken", ("PROOFMARK_SEED", "5"));
     let output = format!("{START}\nout 0\nerr 0\nout 0\nerr 0\n{END}");
     assert!(found.contains(&output), "{found}");
-    let file = file_in(&found);
+    let file = &file_in(&found);
     assert!(fs::read_to_string(file).unwrap().contains(r#""seed": 5"#));
 
     let repeated = run_inner("broken", ("PROOFMARK_PIN", file));
@@ -85,16 +86,11 @@ fn a_pin_that_passes_on_real_threads_does_not_end_the_test() {
     }
 
     let report = fails(test(true), &["panics"]);
-    let output = run_inner("mended", ("PROOFMARK_PIN", file_in(&report)));
+    let output = run_inner("mended", ("PROOFMARK_PIN", &file_in(&report)));
     assert!(output.contains("did not recur") && !output.contains("ran only"), "{output}");
 }
 
 /// Runs the current test again with a variable, and returns all that it prints.
 fn run_inner(version: &str, (name, value): (&str, &str)) -> String {
-    let output = inner_test().env(INNER, version).env(name, value).env_remove("NEXTEST").output().unwrap();
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
-}
-
-fn file_in(report: &str) -> &str {
-    report.lines().find_map(|line| line.strip_prefix("saved as: ")).expect(report)
+    printed(this_test().env(INNER, version).env(name, value))
 }

@@ -1,14 +1,7 @@
 //! Tests of a test program's processes and temporary files.
 
-use std::process::Command;
+use proofmark_test_support::reports::this_test;
 use std::{env, thread};
-
-/// Returns the command that runs the current test again, with [`INNER`] set.
-pub(crate) fn inner_test() -> Command {
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, "1").env_remove("RUST_TEST_NOCAPTURE");
-    command
-}
 
 #[cfg(unix)]
 #[test]
@@ -28,7 +21,7 @@ fn a_killed_test_leaves_no_file_and_no_process() {
 
     let directory = tempfile::tempdir().unwrap();
     let listener = UnixListener::bind(directory.path().join("socket")).unwrap();
-    let mut test = inner_test().env("TMPDIR", directory.path()).stdout(Stdio::null()).spawn().unwrap();
+    let mut test = this_test().env(INNER, "1").env("TMPDIR", directory.path()).stdout(Stdio::null()).spawn().unwrap();
     let accepting = thread::spawn(move || listener.accept().unwrap().0);
     while !accepting.is_finished() {
         assert_eq!(test.try_wait().unwrap(), None, "the test has ended without a call");

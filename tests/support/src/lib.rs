@@ -10,6 +10,7 @@ mod ports;
 #[cfg(unix)]
 mod postgres;
 mod process;
+pub mod reports;
 
 pub use address_space::with_address_space;
 pub use capabilities::{allows_namespaces, has_ptrace};

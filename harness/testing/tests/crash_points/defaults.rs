@@ -1,7 +1,7 @@
 //! A store with bugs that only less obvious faults show. Its tests do not choose any fault.
 
 use crate::report::fails;
-use crate::stores::{Byte, Store, sync, test_of};
+use crate::stores::{Byte, Store, byte, sync, test_of};
 use proofmark_testing::crash_points::CrashTest;
 use std::fs;
 use std::io::{ErrorKind, Result};
@@ -65,7 +65,7 @@ fn all_faults_finds_each_bug_and_raises_no_false_alarm() {
 
 /// Returns the test of a store that replaces its file atomically at each change.
 fn test(bug: Option<Bug>, has_timer: bool) -> CrashTest<Byte, Store> {
-    test_of(Byte(1), move || {
+    test_of(byte(1), move || {
         fs::create_dir_all("/data")?;
         if bug != Some(Bug::ParentNotSynced) {
             sync("/")?;

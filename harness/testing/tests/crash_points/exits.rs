@@ -2,9 +2,8 @@
 
 use crate::log::{Action, Log, Register};
 use crate::report::fails;
-use crate::{OF_TIME, driver};
+use crate::{OF_TIME, driver, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
-use proofmark_testing::drive;
 use proofmark_testing::sim::FaultKind;
 use std::hint::black_box;
 use std::process::{abort, exit};
@@ -61,11 +60,8 @@ fn code_that_allocates_without_limit_is_stopped() {
 fn performing(
     perform: impl Fn(&mut Log, &Action) -> io::Result<()> + Send + Sync + 'static,
 ) -> CrashTest<Register, Log> {
-    drive!(Register)
-        .create(|_| Ok(Log::open(None)?))
+    without_perform(None)
         .perform(move |log, action, _| Ok(perform(log, action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0)
         .threads(2)
         .reopen(|| Ok(Log::open(None)?))
         .without([FaultKind::TornWrite, FaultKind::DiscardingSync])

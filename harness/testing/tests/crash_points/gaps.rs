@@ -1,14 +1,14 @@
 //! The gaps of a test of crash points, and the time limit of a sample.
 
-use crate::log::{Action, Bug, Log, Register};
+use crate::log::{Action, Bug, Log, counting_compactions, next, rising};
+use crate::machine::Machine;
 use crate::report::fails;
 use crate::stores::sync;
-use crate::{BEYOND_CRASHES, OF_TIME, driver, without_perform};
+use crate::{BEYOND_CRASHES, OF_TIME, driver, driver_of, without_perform};
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::ready::{Map, MapModel};
 use proofmark_testing::sim::FaultKind;
-use proofmark_testing::stateright::Model;
 use std::fs;
 use std::io::{Error, ErrorKind};
 use std::panic::catch_unwind;
@@ -26,35 +26,11 @@ fn has_gap<M, C>(test: impl Fn() -> CrashTest<M, C>, name: &str, verdict: &str, 
 
 #[test]
 fn a_crash_in_a_state_without_a_restart_is_not_judged() {
-    /// A register that can compact, and so restart, only below its largest value.
-    struct Stuck;
-
-    impl Model for Stuck {
-        type State = u8;
-        type Action = Action;
-
-        fn init_states(&self) -> Vec<u8> {
-            vec![0]
-        }
-
-        fn actions(&self, value: &u8, actions: &mut Vec<Action>) {
-            if *value < 3 {
-                Register.actions(value, actions);
-            }
-        }
-
-        fn next_state(&self, value: &u8, action: Action) -> Option<u8> {
-            Register.next_state(value, action)
-        }
-    }
-
+    // This register can compact, and so restart, only below its largest value.
+    let stuck = || Machine::new(|value| if *value < 3 { rising(value) } else { Vec::new() }, next);
     let test = || {
-        drive!(Stuck)
-            .create(|_| Ok(Log::open(None)?))
-            .perform(|log, action, _| Ok(log.perform(action)?))
-            .agree(|log, model| model.equals("value", log.value, |value| *value))
+        driver_of(stuck(), None)
             .sample(100)
-            .walk_steps(0)
             .reopen(|| Ok(Log::open(None)?))
             .restart(|action| *action == Action::Compact)
             .without(BEYOND_CRASHES)
@@ -138,32 +114,12 @@ fn a_known_failure_must_not_end_most_recoveries() {
 
 #[test]
 fn a_gap_of_the_driver_fails_after_the_faults_and_either_method_accepts_it() {
-    /// A register that counts one compaction.
-    struct Compacting;
-
-    impl Model for Compacting {
-        type State = (u8, bool);
-        type Action = Action;
-
-        fn init_states(&self) -> Vec<(u8, bool)> {
-            vec![(0, false)]
-        }
-
-        fn actions(&self, (value, _): &(u8, bool), actions: &mut Vec<Action>) {
-            Register.actions(value, actions);
-        }
-
-        fn next_state(&self, &(value, is_compact): &(u8, bool), action: Action) -> Option<(u8, bool)> {
-            Some((Register.next_state(&value, action.clone())?, is_compact || action == Action::Compact))
-        }
-    }
-
     const GAP: &str = "unseen-internal:Compact";
     let test = |bug, accepted: Option<&str>| {
-        drive!(Compacting)
+        drive!(counting_compactions(1))
             .create(move |_| Ok(Log::open(bug)?))
             .perform(|log, action, _| Ok(log.perform(action)?))
-            .agree(|log, model| model.equals("state", (log.value, false), |state| *state))
+            .agree(|log, model| model.equals("state", (log.value, 0), |state| *state))
             .internal(|action| *action == Action::Compact)
             .walk_steps(0)
             .accept(accepted)
@@ -191,11 +147,10 @@ fn a_sample_needs_a_turn_for_each_kind_of_fault() {
             std::thread::sleep(limit);
             flag.store(true, Relaxed);
         });
-        drive!(Register)
-            .create(|_| Ok((Log::open(None)?, false)))
-            .perform(move |(log, is_recovered), action, _| {
+        without_perform(None)
+            .perform(move |log, action, _| {
                 std::hint::black_box(&owner);
-                if *is_recovered {
+                if log.mark == 1 {
                     begin.store(true, Relaxed);
                     while !is_over.load(Relaxed) {
                         std::hint::spin_loop();
@@ -203,12 +158,10 @@ fn a_sample_needs_a_turn_for_each_kind_of_fault() {
                 }
                 Ok(log.perform(action)?)
             })
-            .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
             .sample(100)
-            .walk_steps(0)
             .threads(1)
             .step_timeout(Duration::from_secs(3_600))
-            .reopen(|| Ok((Log::open(None)?, true)))
+            .reopen(|| Ok(Log::recovered()?))
             .time_limit(limit)
     };
 

@@ -1,13 +1,13 @@
 //! Crash points with generated actions.
 
-use super::log::{Action, Bug, Endless, Log, Register};
+use super::log::{Action, Bug, Log, counting_compactions, endless};
 use super::reference::ReferenceStateMachine;
 use super::report::fails;
-use crate::{BEYOND_CRASHES, BEYOND_TORN_WRITES};
+use crate::{BEYOND_CRASHES, BEYOND_TORN_WRITES, comparing, without_perform};
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::generated::Generate;
 use proofmark_testing::sim::FaultKind;
-use proofmark_testing::stateright::Model;
 use proofmark_testing::{drive, drive_state_machine};
 use proptest::prelude::*;
 use std::sync::Arc;
@@ -68,32 +68,7 @@ fn a_state_machine_has_no_restarts() {
 
 #[test]
 fn internal_steps_that_only_the_boundary_limits_get_advice() {
-    /// A register that counts its compactions.
-    struct Counting;
-
-    impl Model for Counting {
-        type State = (u8, u32);
-        type Action = Action;
-
-        fn init_states(&self) -> Vec<(u8, u32)> {
-            vec![(0, 0)]
-        }
-
-        fn actions(&self, (value, _): &(u8, u32), actions: &mut Vec<Action>) {
-            Register.actions(value, actions);
-        }
-
-        fn next_state(&self, &(value, compactions): &(u8, u32), action: Action) -> Option<(u8, u32)> {
-            let compactions = compactions + u32::from(action == Action::Compact);
-            Some((Register.next_state(&value, action)?, compactions))
-        }
-
-        fn within_boundary(&self, &(_, compactions): &(u8, u32)) -> bool {
-            compactions <= 1
-        }
-    }
-
-    let test = drive!(Counting)
+    let test = drive!(counting_compactions(u32::MAX).within(|&(_, compactions)| compactions <= 1))
         .generate(|_| Just(Action::Set(200)))
         .create(|_| Ok(Log::open(None)?))
         .perform(|log, action, _| Ok(log.perform(action)?))
@@ -101,23 +76,20 @@ fn internal_steps_that_only_the_boundary_limits_get_advice() {
         .internal(|action| *action == Action::Compact)
         .walk_steps(0)
         .reopen(|| Ok(Log::open(None)?));
-    fails(test, &["Counting is incomplete", "With `generate`, runs ignore `within_boundary`"]);
+    fails(test, &["Machine is incomplete", "With `generate`, runs ignore `within_boundary`"]);
 }
 
 #[test]
 fn recovered_code_gets_generated_actions_too() {
     let has_happened = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&has_happened);
-    drive!(Register)
+    without_perform(None)
         .generate(|_| Just(Action::Set(200)))
-        .create(|_| Ok((Log::open(None)?, false)))
-        .perform(move |(log, is_recovered), action, _| {
-            flag.fetch_or(*is_recovered && *action == Action::Set(200), Relaxed);
+        .perform(move |log, action, _| {
+            flag.fetch_or(log.mark == 1 && *action == Action::Set(200), Relaxed);
             Ok(log.perform(action)?)
         })
-        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0)
-        .reopen(|| Ok((Log::open(None)?, true)))
+        .reopen(|| Ok(Log::recovered()?))
         .without(BEYOND_CRASHES)
         .assert_ok();
     assert!(has_happened.load(Relaxed));
@@ -127,25 +99,23 @@ fn recovered_code_gets_generated_actions_too() {
 fn a_long_walk_has_generated_actions_and_its_failure_can_be_pinned() {
     // The log empties its file before it writes the fortieth large value.
     let driver = || {
-        drive!(Endless)
+        comparing(endless(), None)
             .generate(|_| (100..=u8::MAX).prop_map(Action::Set))
-            .create(|_| Ok((Log::open(None)?, 0)))
-            .perform(|(log, large_values), action, _| {
+            .perform(|log, action, _| {
                 if matches!(action, Action::Set(100..)) {
-                    *large_values += 1;
-                    if *large_values == 40 {
+                    log.mark += 1;
+                    if log.mark == 40 {
                         std::fs::write("/log", [])?;
                     }
                 }
                 Ok(log.perform(action)?)
             })
-            .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
             .sample(8)
     };
-    let reopen = || Ok((Log::open(None)?, 0));
+    let reopen = || Ok(Log::open(None)?);
     let others = [FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk, FaultKind::Kill];
     let report = fails(driver().reopen(reopen).without(others), &["diverges", "truncate /log"]);
 
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     fails(driver().pin_file(pin).walk_steps(0).reopen(reopen).without(others), &["diverges", "truncate /log"]);
 }

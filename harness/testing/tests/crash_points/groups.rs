@@ -1,11 +1,11 @@
 //! Code with several bugs, and the faults that show them.
 
-use crate::log::{Action, Bug, Endless, Log, Register};
+use crate::log::{Action, Bug, Log, Register, endless};
 use crate::report::{fails, reports};
-use crate::stores::{Byte, Store, load, replace, sync, test_of};
-use crate::{BEYOND_TORN_WRITES, OF_TIME, driver, with_bug, without_perform};
+use crate::stores::{Store, byte, load, replace, sync, test_of};
+use crate::{BEYOND_TORN_WRITES, OF_TIME, driver, driver_of, with_bug, without_perform};
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
-use proofmark_testing::drive;
 use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::sim::{Durability, FaultKind};
 use std::fs::{self, File};
@@ -65,7 +65,7 @@ fn a_torn_sector_is_the_label_only_if_the_failure_needs_it() {
         }))
     };
     let parts = ["`atomic_sectors(true)`", "shows it is a torn sector.", "after a torn sector of pair"];
-    fails(test_of(Byte(1), open), &parts);
+    fails(test_of(byte(1), open), &parts);
 
     // An append can leave zeros, so atomic sectors would not help.
     let report = fails(with_bug(Bug::NoChecksum), &["shows it is a power loss on ext4."]);
@@ -130,12 +130,7 @@ fn a_bug_of_a_clean_restart_hides_no_action_that_is_not_atomic() {
 
 #[test]
 fn a_known_bug_of_a_clean_restart_is_accepted_if_the_next_action_is_lost() {
-    let driver = drive!(Endless)
-        .create(|_| Ok(Log::open(None)?))
-        .perform(|log, action, _| Ok(log.perform(action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0);
-    let test = driver.reopen(|| forgetting(2, None)).known_failure(RESTART);
+    let test = driver_of(endless(), None).reopen(|| forgetting(2, None)).known_failure(RESTART);
     assert!(
         test.without([FaultKind::TornWrite, FaultKind::FullDisk, FaultKind::DiscardingSync]).assert_ok().failed_calls
             > 0
@@ -158,9 +153,9 @@ fn a_bug_of_a_kill_hides_no_loss_in_the_same_action() {
         }))
     };
     let cause = "`value` disagrees with the model after a crash in `Set`";
-    fails(test_of(Byte(1), open), &[cause]);
+    fails(test_of(byte(1), open), &[cause]);
     let lock_kept = "`value` disagrees with the model after the loss of the removal of lock";
-    let test = test_of(Byte(1), open).known_failure(cause).known_failure(lock_kept);
+    let test = test_of(byte(1), open).known_failure(cause).known_failure(lock_kept);
     fails(test, &["after a crash, ", "after the loss of an unfinished write to copy"]);
 }
 
@@ -168,7 +163,7 @@ fn a_bug_of_a_kill_hides_no_loss_in_the_same_action() {
 fn no_search_follows_a_pin_that_fails() {
     let report = fails(with_bug(Bug::NoSync), &[]);
     let bug = Some(Bug::NoSync);
-    let pinned = driver(bug).pin_file(pin_in(&report)).reopen(move || {
+    let pinned = driver(bug).pin_file(file_in(&report)).reopen(move || {
         let log = Log::open(bug)?;
         if fs::exists("/new")? { Err("a temporary file".into()) } else { Ok(log) }
     });
@@ -181,7 +176,7 @@ fn a_pin_is_tried_although_the_time_is_over() {
     let report = fails(with_bug(Bug::SyncErrorIgnored), &[]);
     let bug = Some(Bug::SyncErrorIgnored);
     let pinned = |timeout| {
-        driver(bug).pin_file(pin_in(&report)).sample(8).time_limit(timeout).reopen(move || Ok(Log::open(bug)?))
+        driver(bug).pin_file(file_in(&report)).sample(8).time_limit(timeout).reopen(move || Ok(Log::open(bug)?))
     };
 
     // The runs without faults come first, and are vacuous if they have no time for any step.
@@ -219,7 +214,7 @@ fn a_kill_is_the_label_if_it_has_the_error_of_an_earlier_loss() {
             replace("/value", value)
         }))
     };
-    fails(test_of(Byte(1), open), &["The disk loses nothing.", "shows it is a kill."]);
+    fails(test_of(byte(1), open), &["The disk loses nothing.", "shows it is a kill."]);
 }
 
 #[test]
@@ -234,7 +229,7 @@ fn a_loss_on_ext4_is_labelled_so_although_it_does_not_repeat() {
             replace("/value", value)
         }))
     };
-    let test = test_of(Byte(1), open).durability(Durability::Ext4).atomic_sectors(true);
+    let test = test_of(byte(1), open).durability(Durability::Ext4).atomic_sectors(true);
     fails(test, &["did not fail again", "shows it is a power loss on ext4."]);
 }
 
@@ -243,7 +238,7 @@ fn the_pin_of_a_failure_that_is_shown_on_another_disk_fails_on_that_of_the_test(
     let bug = Some(Bug::NoChecksum);
     let report = fails(with_bug(Bug::NoChecksum), &["on ext4."]);
     // Without any other run, only the pin can fail.
-    let pinned = driver(bug).pin_file(pin_in(&report)).sample(1).reopen(move || Ok(Log::open(bug)?));
+    let pinned = driver(bug).pin_file(file_in(&report)).sample(1).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(reports(pinned, &[]), report);
 }
 
@@ -254,11 +249,7 @@ fn a_lost_change_of_a_length_is_not_called_a_write() {
         sync("/")?;
         Ok(Store::new(file.metadata()?.len().try_into().unwrap(), move |value| file.set_len(value.into())))
     };
-    fails(test_of(Byte(1), open), &["after the loss of a finished growth of length"]);
-}
-
-fn pin_in(report: &str) -> &str {
-    report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap()
+    fails(test_of(byte(1), open), &["after the loss of a finished growth of length"]);
 }
 
 /// Returns the test of a log that needs its file in `reopen`, ignores a failed read, and does not sync the value 3.

@@ -1,57 +1,47 @@
 //! A register that is stored in a log, with bugs that can be planted, and its model.
 
-use proofmark_testing::stateright::Model;
+use crate::machine::Machine;
 use std::fs::{self, File};
 use std::io::{Error, Result, Write};
 
-/// A value that can only rise, up to three.
-pub(super) struct Register;
+pub(super) type Register = Machine<u8, Action>;
+
+/// Returns a value that can only rise, up to three.
+pub(super) fn register() -> Register {
+    Machine::new(rising, next)
+}
+
+/// Returns a value that can always change, so that no walk needs a compaction to go on.
+pub(super) fn endless() -> Register {
+    Machine::new(|_| vec![Action::Set(1), Action::Set(2), Action::Compact], next)
+}
+
+/// Returns a register that also counts its compactions, up to this number.
+pub(super) fn counting_compactions(max: u32) -> Machine<(u8, u32), Action> {
+    Machine::new(
+        |(value, _)| rising(value),
+        move |&(value, count), action| {
+            let count = max.min(count + u32::from(action == Action::Compact));
+            Some((next(&value, action)?, count))
+        },
+    )
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "a model gets its state by reference")]
+pub(super) fn rising(value: &u8) -> Vec<Action> {
+    (1..=3).filter(|next| next > value).map(Action::Set).chain([Action::Compact]).collect()
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, clippy::unnecessary_wraps, reason = "a model needs this signature")]
+#[expect(clippy::needless_pass_by_value, reason = "a model gets its action by value")]
+pub(super) fn next(value: &u8, action: Action) -> Option<u8> {
+    Some(if let Action::Set(next) = action { next } else { *value })
+}
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Action {
     Set(u8),
     Compact,
-}
-
-impl Model for Register {
-    type State = u8;
-    type Action = Action;
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![0]
-    }
-
-    fn actions(&self, value: &u8, actions: &mut Vec<Action>) {
-        actions.extend((1..=3).filter(|next| next > value).map(Action::Set));
-        actions.push(Action::Compact);
-    }
-
-    fn next_state(&self, value: &u8, action: Action) -> Option<u8> {
-        match action {
-            Action::Set(next) => Some(next),
-            Action::Compact => Some(*value),
-        }
-    }
-}
-
-/// A value that can always change, so that no walk needs a compaction to go on.
-pub(super) struct Endless;
-
-impl Model for Endless {
-    type State = u8;
-    type Action = Action;
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u8, actions: &mut Vec<Action>) {
-        actions.extend([Action::Set(1), Action::Set(2), Action::Compact]);
-    }
-
-    fn next_state(&self, value: &u8, action: Action) -> Option<u8> {
-        Register.next_state(value, action)
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +65,8 @@ pub(super) enum Bug {
 /// A file of records. Each has a value and its complement, and the last valid one counts.
 pub(super) struct Log {
     pub(super) value: u8,
+    /// A number for the test's own use, such as that of the actions so far. It starts at 0.
+    pub(super) mark: usize,
     file: File,
     is_poisoned: bool,
     bug: Option<Bug>,
@@ -102,7 +94,12 @@ impl Log {
         if bug != Some(Bug::NoSyncOfCreation) {
             File::open("/")?.sync_all()?;
         }
-        Ok(Self { value: records.last().map_or(0, |record| record[0]), file, is_poisoned: false, bug })
+        Ok(Self { value: records.last().map_or(0, |record| record[0]), mark: 0, file, is_poisoned: false, bug })
+    }
+
+    /// Opens a correct log with the mark 1, by which a test tells it from a new one.
+    pub(super) fn recovered() -> Result<Self> {
+        Ok(Self { mark: 1, ..Self::open(None)? })
     }
 
     pub(super) fn perform(&mut self, action: &Action) -> Result<()> {

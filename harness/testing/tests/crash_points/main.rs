@@ -8,6 +8,9 @@ mod gaps;
 mod generated;
 mod groups;
 mod log;
+#[expect(dead_code, reason = "the other tests need more of it")]
+#[path = "../machine.rs"]
+mod machine;
 mod ready;
 mod real_files;
 mod reference;
@@ -22,7 +25,8 @@ mod timers;
 mod undos;
 mod warnings;
 
-use log::{Action, Bug, Endless, Log, Register};
+use log::{Action, Bug, Log, Register, endless, register};
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
@@ -34,14 +38,22 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 fn driver(bug: Option<Bug>) -> Driver<Register, Log> {
-    without_perform(bug).perform(|log, action, _| Ok(log.perform(action)?))
+    driver_of(register(), bug)
+}
+
+fn driver_of(model: Register, bug: Option<Bug>) -> Driver<Register, Log> {
+    comparing(model, bug).perform(|log, action, _| Ok(log.perform(action)?)).walk_steps(0)
 }
 
 fn without_perform(bug: Option<Bug>) -> Driver<Register, Log> {
-    drive!(Register)
+    comparing(register(), bug).walk_steps(0)
+}
+
+/// Returns a driver without `perform`, and with the default walks.
+fn comparing(model: Register, bug: Option<Bug>) -> Driver<Register, Log> {
+    drive!(model)
         .create(move |_| Ok(Log::open(bug)?))
         .agree(|log, model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0)
 }
 
 fn with_bug(bug: Bug) -> CrashTest<Register, Log> {
@@ -71,7 +83,7 @@ fn the_second_initialisation_of_a_static_is_incomplete() {
     let parts = ["is incomplete: ", "The static `STARTED` was already set.", "Initialise such a value once"];
     fails(driver(None).reopen(open), &parts);
 
-    let creating = drive!(Register)
+    let creating = drive!(register())
         .create(move |_| open())
         .perform(|log, action, _| Ok(log.perform(action)?))
         .agree(|log, model| model.equals("value", log.value, |value| *value));
@@ -164,12 +176,8 @@ fn recovered_code_must_keep_later_writes() {
 
 #[test]
 fn an_interrupted_action_that_changes_no_state_is_repeated() {
-    let test = drive!(Endless)
-        .create(|_| Ok(Log::open(Some(Bug::TemporaryFileKept))?))
-        .perform(|log, action, _| Ok(log.perform(action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0)
-        .reopen(|| Ok(Log::open(Some(Bug::TemporaryFileKept))?));
+    let bug = Some(Bug::TemporaryFileKept);
+    let test = driver_of(endless(), bug).reopen(move || Ok(Log::open(bug)?));
     let parts = ["after a crash, the code returns an error in Compact", "AlreadyExists", "create /new", "`reopen`"];
     fails(test.without([FaultKind::TornWrite]), &parts);
 }
@@ -192,7 +200,7 @@ fn each_call_fails_once() {
 fn a_call_can_fail_in_the_repair_of_a_torn_record() {
     let test = with_bug(Bug::RepairErrorIgnored).without([FaultKind::FullDisk, FaultKind::DiscardingSync]);
     let report = fails(test, &["after a failed call and 2 crashes", "`reopen`", "resize /log", "fails with EIO"]);
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     assert!(fs::read_to_string(pin).unwrap().contains("It needs the fault `FailingDisk`."));
 }
 
@@ -289,7 +297,7 @@ fn a_model_that_cannot_restart_everywhere_is_incomplete() {
 #[test]
 fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
     let report = fails(with_bug(Bug::NoSyncOfRename), &["saved as: "]);
-    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&report, "saved as: ");
     let pinned = |bug| driver(bug).seed(7).pin_file(file).reopen(move || Ok(Log::open(bug)?));
     assert_eq!(fails(pinned(Some(Bug::NoSyncOfRename)), &[]), report);
     assert!(pinned(None).without(BEYOND_TORN_WRITES).assert_ok().states > 0);
@@ -298,7 +306,7 @@ fn a_pin_finds_its_bug_again_and_passes_after_the_fix() {
 #[test]
 fn a_pin_is_vacuous_without_its_fault_or_its_action() {
     let report = fails(with_bug(Bug::SyncRetried), &["saved as: "]);
-    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&report, "saved as: ");
     // This failure has the same actions, but needs no optional fault.
     assert!(!fails(with_bug(Bug::NoSync), &["saved as: "]).contains(file));
 
@@ -354,7 +362,7 @@ fn the_calls_of_a_background_thread_are_crash_points() {
         });
         Ok((Log::open(None)?, requests))
     };
-    let test = drive!(Register)
+    let test = drive!(register())
         .create(move |_| open())
         .perform(|(log, requests), action, _| match action {
             Action::Compact => Ok(requests.send(())?),
@@ -409,7 +417,7 @@ fn a_task_that_falls_behind_is_found_and_can_be_pinned() {
     };
     let parts = ["`value` disagrees", "Compact", "Set(", "fell behind"];
     let report = fails(test(lagging()), &parts);
-    let file = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&report, "saved as: ");
     assert_eq!(fails(test(lagging().seed(7).pin_file(file)), &parts), report);
 }
 
@@ -428,7 +436,7 @@ fn code_that_relies_on_the_runtime_of_its_test_gets_advice() {
         let parts = ["is incomplete", "the code needs a tokio runtime", ".runtime("];
         fails(driver(None).reopen_async(open), &parts);
 
-        let creating = drive!(Register)
+        let creating = drive!(register())
             .create_async(async move |_| open().await)
             .perform(|log, action, _| Ok(log.perform(action)?))
             .agree(|log, model| model.equals("value", log.value, |value| *value));

@@ -1,6 +1,7 @@
 //! The ready models, on a map in one file and a log with a file for each entry.
 
 use crate::report::fails;
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::CrashTest;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::ready::{Log, LogModel, Map, MapModel};
@@ -147,7 +148,7 @@ fn a_recovery_meets_keys_with_the_same_value() {
             .without(OTHER_FAULTS)
     };
     let report = fails(test(false, 400), &["Map diverges", "8 shared bytes)", "8 shared bytes)"]);
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     assert!(test(true, 4).pin_file(pin).assert_ok().states > 0);
 }
 

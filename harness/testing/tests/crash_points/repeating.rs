@@ -2,12 +2,12 @@
 
 use crate::driver;
 use crate::log::Log;
+use crate::machine::Machine;
 use crate::report::{fails, reports};
-use proofmark_engine::internal::output::{END, START};
+use proofmark_base::output::{END, START};
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
 use proofmark_testing::crash_points::Reopen;
-use proofmark_testing::drive;
-use proofmark_testing::stateright::{Model, Property};
+use proofmark_testing::{Config, drive};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
@@ -15,34 +15,15 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, io};
 
-/// A note that is written once.
-struct Note;
+/// Returns a note that is written once.
+fn model() -> Machine<String, Save> {
+    let actions = |text: &String| if text.is_empty() { vec![Save(MARKUP)] } else { Vec::new() };
+    Machine::new(actions, |_, Save(text)| Some(text.to_owned()))
+        .always("short", |_, text| text.is_empty() || env::var_os(WRONG_MODEL).is_none())
+}
 
 #[derive(Clone, Debug, PartialEq)]
 struct Save(&'static str);
-
-impl Model for Note {
-    type State = String;
-    type Action = Save;
-
-    fn init_states(&self) -> Vec<String> {
-        vec![String::new()]
-    }
-
-    fn actions(&self, text: &String, actions: &mut Vec<Save>) {
-        if text.is_empty() {
-            actions.push(Save(MARKUP));
-        }
-    }
-
-    fn next_state(&self, _: &String, Save(text): Save) -> Option<String> {
-        Some(text.to_owned())
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("short", |_, text: &String| text.is_empty() || env::var_os(WRONG_MODEL).is_none())]
-    }
-}
 
 /// The syncs that the code of a note makes.
 #[derive(Clone, Copy)]
@@ -73,8 +54,8 @@ fn load() -> io::Result<String> {
     }
 }
 
-fn note(syncs: Syncs) -> proofmark_testing::crash_points::CrashTest<Note, String> {
-    drive!(Note)
+fn note(syncs: Syncs) -> proofmark_testing::crash_points::CrashTest<Machine<String, Save>, String> {
+    drive!(model(), Config::new().name("Note"))
         .create(|_| Ok(String::new()))
         .perform(move |note, Save(text), _| {
             save(text, syncs)?;

@@ -1,28 +1,28 @@
 //! The spread of faults over long runs and over a limited time.
 
-use crate::log::{Action, Bug, Endless, Log};
+use crate::log::{Action, Bug, Log, Register, endless, next};
+use crate::machine::Machine;
 use crate::report::{fails, reports};
-use crate::{BEYOND_CRASHES, OF_TIME, driver};
+use crate::{BEYOND_CRASHES, OF_TIME, comparing, driver, driver_of};
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::Reopen;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::sim::FaultKind;
-use proofmark_testing::stateright::Model;
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 #[test]
 fn a_step_that_only_a_long_run_has_gets_faults() {
-    let test =
-        |driver: Driver<Endless, (Log, usize)>| driver.reopen(|| Ok((Log::open(None)?, 0))).without(BEYOND_CRASHES);
+    let test = |driver: Driver<Register, Log>| driver.reopen(|| Ok(Log::open(None)?)).without(BEYOND_CRASHES);
     let parts = ["after a crash, `value` disagrees", "truncate /log", "a kill"];
     let report = fails(test(emptied_in_step_50()), &parts);
     fails(test(emptied_in_step_50().sample(8)), &parts);
     fails(test(emptied_in_step_50().walk_steps(50)), &parts);
 
     // With a timeout, only the last steps of a pin come first.
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     fails(test(emptied_in_step_50().pin_file(pin).walk_steps(0).time_limit(Duration::from_secs(3_600))), &parts);
     assert!(test(emptied_in_step_50().walk_steps(0)).assert_ok().states > 0);
 
@@ -33,18 +33,16 @@ fn a_step_that_only_a_long_run_has_gets_faults() {
 #[test]
 fn a_failure_of_the_long_walk_hides_no_missing_sync() {
     let bug = Some(Bug::NoSync);
-    let test = drive!(Endless)
-        .create(move |_| Ok((Log::open(bug)?, 0)))
-        .perform(|(log, steps), action, _| {
-            *steps += 1;
-            assert!(*steps < 30, "worn out");
+    let test = comparing(endless(), bug)
+        .perform(|log, action, _| {
+            log.mark += 1;
+            assert!(log.mark < 30, "worn out");
             Ok(log.perform(action)?)
         })
-        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .sample(8)
         .walk_steps(40)
         .time_limit(Duration::from_secs(3_600))
-        .reopen(move || Ok((Log::open(bug)?, 0)));
+        .reopen(move || Ok(Log::open(bug)?));
     let parts = ["The 2 failures", "after the loss of a finished write", "none: without a fault, the code panics"];
     reports(test.without([FaultKind::TornWrite]).max_failures(2), &parts);
 }
@@ -68,40 +66,32 @@ fn the_last_pass_gets_its_turn_although_the_first_cannot_finish() {
     // A limit on the recoveries stands in for slow code, so that the result does not depend on the machine.
     let recoveries = AtomicUsize::new(0);
     let bug = Some(Bug::SyncErrorIgnored);
-    let test = drive!(Steps)
-        .create(move |_| Ok(Log::open(bug)?))
-        .perform(|log, action, _| Ok(log.perform(action)?))
-        .agree(|log, model| model.equals("value", log.value, |value| *value))
-        .walk_steps(0)
-        .time_limit(Duration::from_secs(3_600))
-        .reopen(move || {
-            let calls = recoveries.fetch_add(1, Ordering::Relaxed);
-            assert!(calls < MAX_RECOVERIES, "too slow");
-            Ok(Log::open(bug)?)
-        });
+    let test = driver_of(steps(), bug).time_limit(Duration::from_secs(3_600)).reopen(move || {
+        let calls = recoveries.fetch_add(1, Ordering::Relaxed);
+        assert!(calls < MAX_RECOVERIES, "too slow");
+        Ok(Log::open(bug)?)
+    });
     fails(test.without([FaultKind::TornWrite, FaultKind::FullDisk]), &["after a failed call and a crash, `value`"]);
 }
 
 #[test]
 fn work_after_a_restart_is_tried_after_many_actions_before_the_costly_passes_finish() {
     let recoveries = AtomicUsize::new(0);
-    let test = drive!(Steps)
-        .create(|_| Ok((Log::open(None)?, true)))
-        .perform(|(log, stores), action, _| {
+    let test = comparing(steps(), None)
+        .perform(|log, action, _| {
             log.perform(action)?;
-            if !*stores {
+            if log.mark == 60 {
                 fs::write("/log", [])?;
             }
             Ok(())
         })
-        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .walk_steps(0)
         .time_limit(Duration::from_secs(3_600))
         .reopen(move || {
             assert!(recoveries.fetch_add(1, Ordering::Relaxed) < MAX_RECOVERIES, "too slow");
-            let log = Log::open(None)?;
-            let stores = log.value != 60;
-            Ok((log, stores))
+            let mut log = Log::open(None)?;
+            log.mark = log.value.into();
+            Ok(log)
         });
     fails(test.without([FaultKind::FailingDisk, FaultKind::FullDisk]), &["`value` disagrees"]);
 }
@@ -119,7 +109,7 @@ fn the_code_is_dropped_after_each_action() {
         }
     }
 
-    let test = drive!(Steps)
+    let test = drive!(steps())
         .create(|_| Ok(Marking(Log::open(None)?)))
         .perform(|Marking(log), action, _| {
             log.perform(action)?;
@@ -135,40 +125,21 @@ fn the_code_is_dropped_after_each_action() {
     fails(test.without(others), &["`value` disagrees", "Set(2)", "create /mark"]);
 }
 
-/// A value that rises by one, a hundred times.
-struct Steps;
-
-impl Model for Steps {
-    type State = u8;
-    type Action = Action;
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![0]
-    }
-
-    fn actions(&self, value: &u8, actions: &mut Vec<Action>) {
-        if *value < 100 {
-            actions.push(Action::Set(value + 1));
-        }
-    }
-
-    fn next_state(&self, value: &u8, _: Action) -> Option<u8> {
-        Some(value + 1)
-    }
+/// Returns a value that rises by one, a hundred times.
+fn steps() -> Register {
+    Machine::new(|&value| if value < 100 { vec![Action::Set(value + 1)] } else { Vec::new() }, next)
 }
 
 /// Returns the driver of a log that empties its file before its fiftieth write.
-fn emptied_in_step_50() -> Driver<Endless, (Log, usize)> {
-    drive!(Endless)
-        .create(|_| Ok((Log::open(None)?, 0)))
-        .perform(|(log, steps), action, _| {
-            *steps += 1;
-            if *steps == 50 {
+fn emptied_in_step_50() -> Driver<Register, Log> {
+    comparing(endless(), None)
+        .perform(|log, action, _| {
+            log.mark += 1;
+            if log.mark == 50 {
                 fs::write("/log", [])?;
             }
             Ok(log.perform(action)?)
         })
-        .agree(|(log, _), model| model.equals("value", log.value, |value| *value))
         .exclude(|action| *action == Action::Compact)
 }
 

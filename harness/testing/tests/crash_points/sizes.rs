@@ -1,7 +1,7 @@
 //! Code that writes far more than usual. Each test has a process of its own, and judges its memory but not its time.
 
 use crate::report::fails;
-use crate::stores::{Byte, Set, load, replace};
+use crate::stores::{Byte, Set, byte, load, replace};
 use crate::warnings::printed_by;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
@@ -85,7 +85,7 @@ fn writing(write: fn() -> Result<()>) -> CrashTest<Byte, u8> {
 
 /// Returns the driver of a store that also writes other data in its first action.
 fn driver(write: fn() -> Result<()>) -> Driver<Byte, u8> {
-    drive!(Byte(1))
+    drive!(byte(1))
         .create(|_| Ok(0))
         .perform(move |stored, &Set(value), _| {
             if *stored != value {

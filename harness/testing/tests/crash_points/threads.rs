@@ -1,7 +1,7 @@
 //! Stores with threads of their own. The value is the length of a file.
 
 use crate::report::fails;
-use crate::stores::{Byte, Store, load, replace, sync, test_of};
+use crate::stores::{Store, byte, load, replace, sync, test_of};
 use crate::{BEYOND_CRASHES, OF_TIME};
 use proofmark_testing::sim::FaultKind;
 use std::fs::{self, File};
@@ -56,14 +56,14 @@ fn poll(replies: &Receiver<Reply>, between: impl Fn()) -> Reply {
 #[test]
 fn the_caller_overtakes_a_thread_that_replies_early() {
     let parts = ["after a thread switch and a crash", "a thread begins to sync /length", "before Set(1) returns"];
-    fails(test_of(Byte(1), || open(reply_before_sync, block)), &parts);
+    fails(test_of(byte(1), || open(reply_before_sync, block)), &parts);
 
     let reply_first = |file: &File, length, reply: &Sender<Reply>| {
         _ = reply.send(Ok(()));
         file.set_len(length).and_then(|()| file.sync_all()).unwrap();
     };
-    fails(test_of(Byte(1), move || open(reply_first, block)), &["a thread is about to change /length"]);
-    assert_eq!(test_of(Byte(2), || open(reply_last, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls, 0);
+    fails(test_of(byte(1), move || open(reply_first, block)), &["a thread is about to change /length"]);
+    assert_eq!(test_of(byte(2), || open(reply_last, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls, 0);
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn harmless_work_may_be_overtaken() {
         reply_last(file, length, reply);
         _ = fs::write("/statistics", "1");
     };
-    assert!(test_of(Byte(1), move || open(write, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls > 0);
+    assert!(test_of(byte(1), move || open(write, block)).without(BEYOND_CRASHES).assert_ok().overtaken_calls > 0);
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn a_worker_may_panic_at_the_channel_that_the_drop_closes() {
                 replace("/value", value)
             }))
         };
-        test_of(Byte(1), open).without(BEYOND_CRASHES)
+        test_of(byte(1), open).without(BEYOND_CRASHES)
     };
     assert!(test(|queue| queue.recv().unwrap()).assert_ok().states > 0);
     fails(test(|queue| assert!(queue.recv().is_ok(), "no request")), &["the code panics in `drop`", "no request"]);
@@ -114,7 +114,7 @@ fn a_thread_overtakes_the_caller() {
             syncer.join().unwrap()
         }))
     };
-    fails(test_of(Byte(1), open), &["a thread is about to change /length", "fsync /length", "resize /length"]);
+    fails(test_of(byte(1), open), &["a thread is about to change /length", "fsync /length", "resize /length"]);
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn a_thread_that_cleans_up_after_a_restart_is_overtaken() {
             replace("/current", value)
         }))
     };
-    let test = test_of(Byte(2), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk]);
+    let test = test_of(byte(2), open).without([FaultKind::TornWrite, FaultKind::FailingDisk, FaultKind::FullDisk]);
     fails(test, &["after a thread switch and 2 crashes", "`reopen`", "a thread is about to change /value-"]);
 }
 
@@ -147,7 +147,7 @@ fn sleeps_and_timeouts_end_during_a_slow_call() {
     const PATIENCE: Duration = Duration::from_millis(50);
     let test = |write: fn(&File, u64, &Sender<Reply>), wait: fn(&Receiver<Reply>) -> Reply| {
         let others = [FaultKind::FailingDisk, FaultKind::DiscardingSync, FaultKind::WallClockJump];
-        test_of(Byte(1), move || open(write, wait)).without(others).skip_creation().stop_after_errors()
+        test_of(byte(1), move || open(write, wait)).without(others).skip_creation().stop_after_errors()
     };
     let parts = ["after a slow call and a crash", "SlowDisk"];
     fails(test(reply_before_sync, |replies| poll(replies, || thread::sleep(PATIENCE))), &parts);
@@ -163,7 +163,7 @@ fn sleeps_and_timeouts_end_during_a_slow_call() {
 /// Requires that a caller which waits in this way lets the writer run, and overtakes it. Returns the coverage.
 fn check_polling(wait: fn(&Receiver<Reply>) -> Reply) -> String {
     let test = |write| {
-        test_of(Byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).without(OF_TIME).skip_creation()
+        test_of(byte(1), move || open(write, wait)).without([FaultKind::FailingDisk]).without(OF_TIME).skip_creation()
     };
     fails(test(reply_before_sync as fn(&File, u64, &Sender<Reply>)), &["a thread begins to sync /length"]);
     test(reply_last).assert_ok().to_string()

@@ -1,7 +1,8 @@
 //! Stores that rewrite their file every five seconds.
 
 use crate::report::fails;
-use crate::stores::{Byte, Set, Store, load, replace, sync, test_of};
+use crate::stores::{Byte, Set, Store, byte, load, replace, sync, test_of};
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::sim::FaultKind;
@@ -38,7 +39,7 @@ fn with_thread(rewrite: Rewrite) -> CrashTest<Byte, Store> {
             replace("/value", value)
         }))
     };
-    test_of(Byte(1), open).without(OTHER_FAULTS)
+    test_of(byte(1), open).without(OTHER_FAULTS)
 }
 
 fn with_task(rewrite: Rewrite) -> CrashTest<Byte, ()> {
@@ -57,7 +58,7 @@ fn with_task(rewrite: Rewrite) -> CrashTest<Byte, ()> {
         });
         Ok(())
     };
-    drive!(Byte(1))
+    drive!(byte(1))
         .runtime(|run| tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(run))
         .create(move |_| open())
         .perform(|(), &Set(value), _| Ok(replace("/value", value)?))
@@ -70,7 +71,7 @@ fn with_task(rewrite: Rewrite) -> CrashTest<Byte, ()> {
 #[test]
 fn the_timer_of_a_thread_fires_in_a_pause() {
     let report = fails(with_thread(in_place), &REPORT);
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     assert!(fs::read_to_string(pin).unwrap().contains("It needs the fault `PauseClient`."));
 
     assert_eq!(with_thread(in_place).without([FaultKind::PauseClient]).assert_ok().pauses, 0);

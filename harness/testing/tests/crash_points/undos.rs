@@ -1,13 +1,14 @@
 //! Actions that undo a failed one, and find nothing to change in the code's memory.
 
 use crate::OF_TIME;
+use crate::machine::Machine;
 use crate::report::fails;
 use crate::stores::{load, replace, sync};
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::{CrashTest, Fault, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Result;
 use proofmark_testing::sim::FaultKind;
-use proofmark_testing::stateright::Model;
 use std::fs::File;
 use std::io::{BufWriter, Write};
 
@@ -24,7 +25,7 @@ fn broken_remove_after_a_failed_put_is_skipped() {
 
     let excluding = || snapshot(Action::Remove, Absent::Skips).without([Fault::RetryOrUndoAfterError]);
     assert!(excluding().assert_ok().failed_calls > 0);
-    let pin = report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let pin = line_of(&report, "saved as: ");
     fails(excluding().pin_file(pin), &["is vacuous", "It needs the fault `RetryOrUndoAfterError`."]);
 }
 
@@ -55,7 +56,7 @@ fn the_drop_must_not_store_a_failed_put_that_was_undone() {
         file.sync_all().and_then(|()| sync("/"))?;
         Ok((std::fs::read("/log")?.last() == Some(&1), BufWriter::new(file)))
     };
-    let test = drive!(Key { removal: Action::Remove })
+    let test = drive!(key(Action::Remove))
         .create(move |_| open())
         .perform(|(is_present, log), action, _| {
             if *action == Action::Put || *action == Action::Remove && *is_present {
@@ -106,31 +107,19 @@ enum Change {
     Count,
 }
 
-impl Model for Keys {
-    type State = Values;
-    type Action = Change;
-
-    fn init_states(&self) -> Vec<Values> {
-        vec![Values::default()]
-    }
-
-    fn actions(&self, values: &Values, actions: &mut Vec<Change>) {
-        actions.push(Change::RemoveFirst);
+impl Keys {
+    fn changes(self, values: Values) -> Vec<Change> {
+        let mut changes = vec![Change::RemoveFirst];
         if !values.first && !values.second {
-            actions.extend([Change::Put, Change::PutSecond]);
+            changes.extend([Change::Put, Change::PutSecond]);
         }
         // So a failed batch is followed by the removal, and a failed single put by counts, which reach new states.
         if !(self.puts_both && values.first) {
-            actions.push(Change::Count);
+            changes.push(Change::Count);
         }
+        changes
     }
 
-    fn next_state(&self, &values: &Values, change: Change) -> Option<Values> {
-        Some(self.apply(values, change))
-    }
-}
-
-impl Keys {
     fn apply(self, values: Values, change: Change) -> Values {
         match change {
             Change::Put => Values { first: true, second: self.puts_both, ..values },
@@ -149,7 +138,7 @@ struct Journal {
     buffer: Vec<u8>,
 }
 
-fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
+fn journal(keys: Keys) -> CrashTest<Machine<Values, Change>, Journal> {
     let open = move || -> Result<Journal> {
         let file = File::options().append(true).create(true).open("/log")?;
         file.sync_all().and_then(|()| sync("/"))?;
@@ -158,7 +147,7 @@ fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
         let values = changes.fold(Values::default(), |values, change| keys.apply(values, change));
         Ok(Journal { values, file, buffer: Vec::new() })
     };
-    drive!(keys)
+    drive!(Machine::new(move |values| keys.changes(*values), move |&values, change| Some(keys.apply(values, change))))
         .create(move |_| open())
         .perform(move |journal, &change, _| {
             let next = keys.apply(journal.values, change);
@@ -184,9 +173,10 @@ fn journal(keys: Keys) -> CrashTest<Keys, Journal> {
         .without(OF_TIME)
 }
 
-/// A key that is present or absent.
-struct Key {
-    removal: Action,
+/// Returns a key that is present or absent.
+fn key(removal: Action) -> Machine<bool, Action> {
+    let next = |&is_present: &bool, action| Some(action == Action::Put || action == Action::Get && is_present);
+    Machine::new(move |_| vec![Action::Put, Action::Get, removal], next)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -198,23 +188,6 @@ enum Action {
     Take,
 }
 
-impl Model for Key {
-    type State = bool;
-    type Action = Action;
-
-    fn init_states(&self) -> Vec<bool> {
-        vec![false]
-    }
-
-    fn actions(&self, _: &bool, actions: &mut Vec<Action>) {
-        actions.extend([Action::Put, Action::Get, self.removal]);
-    }
-
-    fn next_state(&self, &is_present: &bool, action: Action) -> Option<bool> {
-        Some(action == Action::Put || action == Action::Get && is_present)
-    }
-}
-
 /// The work of a removal that does not find the key in memory.
 #[derive(Clone, Copy, PartialEq)]
 enum Absent {
@@ -223,9 +196,9 @@ enum Absent {
 }
 
 /// Returns the test of a store that replaces its file at each change, and updates its memory afterwards.
-fn snapshot(removal: Action, absent: Absent) -> CrashTest<Key, bool> {
+fn snapshot(removal: Action, absent: Absent) -> CrashTest<Machine<bool, Action>, bool> {
     let open = || -> Result<bool> { Ok(sync("/").and_then(|()| load("/key"))? == 1) };
-    drive!(Key { removal })
+    drive!(key(removal))
         .create(move |_| open())
         .perform(move |is_present, action, step| {
             let was_present = *is_present;

@@ -1,7 +1,7 @@
 //! The lines that a test prints past the capture of its output.
 
-use std::process::Command;
-use std::{env, thread};
+use proofmark_test_support::reports::this_test;
+use std::env;
 
 /// Runs the current test in a process of its own, and requires that it passes and prints this warning.
 #[track_caller]
@@ -21,10 +21,8 @@ pub(crate) fn printed_by(test: fn()) -> Option<String> {
         return None;
     }
 
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--exact", thread::current().name().unwrap()]).env(IS_CHILD, "1").env_remove("RUST_TEST_NOCAPTURE");
     // Each process would read the program's symbols again for the expected panics.
-    let output = command.env("RUST_BACKTRACE", "0").output().unwrap();
+    let output = this_test().env(IS_CHILD, "1").env("RUST_BACKTRACE", "0").output().unwrap();
     let printed = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{}{printed}", String::from_utf8_lossy(&output.stdout));
     Some(printed.into_owned())

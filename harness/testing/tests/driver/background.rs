@@ -2,8 +2,9 @@
 
 use super::log::Action::{self, Sync};
 use super::log::{Code, Log, Records, correct, fails_with, gaps, performing, steps, with_effect, without_create};
-use super::machine::Machine;
 use super::process::passes_alone;
+use crate::machine::Machine;
+use proofmark_test_support::reports::line_of;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Model;
@@ -79,7 +80,7 @@ fn a_reply_before_the_work_is_found_and_can_be_pinned() {
     let message = fails_with(early(), start);
     assert!(message.contains("only if background tasks do not run between the steps"), "{message}");
 
-    let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&message, "saved as: ");
     assert!(fails_with(early().pin_file(file), start).contains("pinned in: "));
     fails_with(early().walk_steps(0), start);
 }
@@ -120,7 +121,7 @@ fn an_action_may_schedule_the_tasks_but_excuses_only_its_own_effect() {
     let message = fails_with(scheduling(&[Sync, Sync, Action::Truncate]), "Machine diverges");
     assert!(message.contains("only if background tasks run between the steps"), "{message}");
 
-    let file = message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap();
+    let file = line_of(&message, "saved as: ");
     for driver in [scheduling(&[Sync]), scheduling(&[Sync]).pin_file(file)] {
         assert!(gaps(driver).concat().starts_with("background tasks ran only while an action waited"));
     }

@@ -4,7 +4,7 @@ use super::log::Action::{Append, Crash, Sync, Truncate};
 use super::log::{
     Code, Log, correct, fails_with, lossy, performing, steps, with_effect, without_create, without_perform,
 };
-use crate::models::failure;
+use proofmark_test_support::reports::failure;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::cell::Cell;

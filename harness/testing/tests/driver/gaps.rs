@@ -1,7 +1,7 @@
 //! Code that agrees with its model by doing little is vacuous. A test can accept the lesser gaps.
 
 use super::log::{correct, fails_with, gaps};
-use super::machine::Machine;
+use crate::machine::Machine;
 use Op::{Accept, Deliver, Reject};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{Adapted, check, drive};
@@ -110,8 +110,9 @@ fn a_nested_kind_that_is_never_enabled_is_a_gap() {
 
 #[test]
 fn an_internal_action_that_a_goal_needs_must_be_taken() {
-    let test =
-        |effect| driver(outbox().eventually(|counts| counts.delivered == 3), effect).internal(|&op| op != Accept);
+    let test = |effect| {
+        driver(outbox().eventually("goal", |_, counts| counts.delivered == 3), effect).internal(|&op| op != Accept)
+    };
     fails_with(test(accept), "Machine is vacuous: no run showed the internal Deliver(2), which `goal` needs");
 
     let delivers_all = test(|counts| {
@@ -120,11 +121,15 @@ fn an_internal_action_that_a_goal_needs_must_be_taken() {
     });
     assert!(gaps(delivers_all).is_empty());
 
-    let keeps_the_last = test(|counts| {
-        counts.delivered = counts.accepted;
-        accept(counts);
-    });
-    assert_eq!(gaps(keeps_the_last), ["no run showed the internal Deliver(2), which `goal` needs"]);
+    let keeps_the_last = || {
+        test(|counts| {
+            counts.delivered = counts.accepted;
+            accept(counts);
+        })
+    };
+    let reason = "no run showed the internal Deliver(2), which `goal` needs";
+    fails_with(keeps_the_last(), &format!("Machine is vacuous: {reason}"));
+    assert_eq!(gaps(keeps_the_last()), [reason]);
 }
 
 #[test]
@@ -133,7 +138,7 @@ fn giving_up_before_the_goal_is_a_gap() {
         |_| vec![true, false],
         |counts: &Counts, accepts| next(counts, if accepts { Accept } else { Deliver(counts.delivered) }),
     );
-    let delivers_once = driver(model.eventually(|counts| counts.delivered == 3), |counts| {
+    let delivers_once = driver(model.eventually("goal", |_, counts| counts.delivered == 3), |counts| {
         accept(counts);
         counts.delivered = 1;
     });
@@ -152,7 +157,8 @@ fn code_may_prefer_one_nested_kind_to_another() {
 
 #[test]
 fn an_internal_action_that_no_goal_needs_is_a_gap() {
-    let test = driver(outbox().eventually(|counts| counts.accepted == 3), accept).internal(|&op| op != Accept);
+    let test =
+        driver(outbox().eventually("goal", |_, counts| counts.accepted == 3), accept).internal(|&op| op != Accept);
     assert_eq!(gaps(test), ["no run showed the internal `Deliver`"]);
 }
 
@@ -187,6 +193,7 @@ fn a_cache_that_keeps_nothing_is_a_gap() {
     let compared = |keeps| cache(keeps).agree(|is_cached, model| model.equals("cached", *is_cached, |state| *state));
 
     for test in [&cache as &dyn Fn(bool) -> _, &compared] {
+        fails_with(test(false), "Machine is vacuous: no comparison showed the code outside");
         assert_eq!(gaps(test(false)), ["no comparison showed the code outside its initial state"]);
         assert!(gaps(test(true)).is_empty());
     }
@@ -289,7 +296,7 @@ fn a_short_sample_is_no_gap() {
 
 #[test]
 fn a_goal_that_the_boundary_hides_is_a_gap_of_the_driver_too() {
-    let model = outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
+    let model = outbox().eventually("goal", |_, counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
     let test = drive!(model).create(|&initial| Ok(initial)).walk_steps(0).perform(|counts, &op, step| {
         *counts = next(counts, op).unwrap();
         step.returns(*counts, |model| *model.after)
@@ -299,7 +306,7 @@ fn a_goal_that_the_boundary_hides_is_a_gap_of_the_driver_too() {
 
 #[test]
 fn a_trusted_boundary_is_no_gap() {
-    let model = outbox().eventually(|counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
+    let model = outbox().eventually("goal", |_, counts| counts.delivered == 1).within(|counts| counts.accepted < 3);
     check!(Adapted::new(model).trust_boundary("goal"));
 }
 

@@ -1,15 +1,15 @@
 //! Walks with generated actions, and models of proptest-state-machine.
 
 use super::log::{fails_with, steps};
-use super::machine::Machine;
 use super::reference::ReferenceStateMachine;
+use crate::machine::Machine;
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::generated::{Generate, StateMachine};
 use proofmark_testing::{drive, drive_state_machine};
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::fs;
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -66,10 +66,6 @@ fn never(_: &[u64], _: &Action) -> bool {
 
 fn has_huge_fourth_item(items: &[u64], _: &Action) -> bool {
     items.get(3).is_some_and(|&item| item >= 5_000_000_000)
-}
-
-fn file_in(message: &str) -> PathBuf {
-    message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap().into()
 }
 
 #[test]
@@ -229,7 +225,7 @@ fn a_pass_names_the_generated_actions_that_are_excluded() {
 
 #[test]
 fn invariants_hold_beyond_the_boundary_too() {
-    let driver = drive!(model().always(|items| items.iter().all(|&item| item < 70)))
+    let driver = drive!(model().always("invariant", |_, items| items.iter().all(|&item| item < 70)))
         .generate(|_| any::<u64>().prop_map(Action::Push))
         .create(|_| Ok(()))
         .perform(|(), _, step| step.returns(true, |_| true));
@@ -246,7 +242,7 @@ fn an_invariant_that_only_the_early_walks_break_is_reported() {
     };
     let model = Machine::new(actions, |sum, addend| Some(sum + addend))
         .within(|&sum| sum <= 2_000)
-        .always(|&sum| sum < 10_000 || !IS_EARLY.load(Relaxed));
+        .always("invariant", |_, &sum| sum < 10_000 || !IS_EARLY.load(Relaxed));
     let driver = drive!(model)
         .generate(|_| Just(10_000))
         .create(|_| Ok(()))
@@ -259,7 +255,7 @@ fn an_invariant_that_only_the_early_walks_break_is_reported() {
 #[test]
 fn internal_steps_need_another_bound_than_the_boundary() {
     // The requests add 1, and the internal steps 2.
-    let driver = |actions| {
+    let driver = |actions: fn(&u32) -> Vec<u32>| {
         let model = Machine::new(actions, |sum: &u32, addend: u32| Some(sum + addend)).within(|&sum| sum <= 4);
         drive!(model)
             .create(|_| Ok(0))

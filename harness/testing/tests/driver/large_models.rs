@@ -1,7 +1,7 @@
 //! Walks through models that are too wide or too deep for a tour.
 
 use super::log::{fails_with, steps};
-use super::machine::Machine;
+use crate::machine::Machine;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{Config, drive};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -160,10 +160,11 @@ fn early_walks_count_towards_the_timeout() {
 #[test]
 fn only_one_check_of_the_model_goes_up_to_max_states() {
     static CHECKS: AtomicU64 = AtomicU64::new(0);
-    let model = Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend)).always(|&sum| {
-        CHECKS.fetch_add(u64::from(sum == 20_000), Relaxed);
-        true
-    });
+    let model =
+        Machine::new(|_| vec![1], |sum: &u64, addend: u64| Some(sum + addend)).always("invariant", |_, &sum| {
+            CHECKS.fetch_add(u64::from(sum == 20_000), Relaxed);
+            true
+        });
     drive!(model, Config::new().max_states(30_000).threads(1))
         .create(|_| Ok(()))
         .perform(|(), _, step| step.returns(true, |_| true))

@@ -1,7 +1,7 @@
 //! A model of a log with a buffer, correct code for it, and their driver.
 
-use crate::models::failure;
 use proofmark_engine::internal::link::{Link, test};
+use proofmark_test_support::reports::{failure, failure_starts};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Driver, Result};
 use proofmark_testing::stateright::{Model, Property};
@@ -134,9 +134,7 @@ pub(crate) fn uncompared_lossy() -> Driver<Log, Code> {
 /// Requires that a driver fails with a message that starts with this text, and returns the message.
 #[track_caller]
 pub(super) fn fails_with<M, C>(driver: Driver<M, C>, start: &str) -> String {
-    let message = failure(|| driver.assert_ok());
-    assert!(message.starts_with(start), "{message}");
-    message
+    failure_starts(|| driver.assert_ok(), start)
 }
 
 /// Requires that a driver fails only by its gaps, if it has any, and passes with the call that its report prints.
@@ -149,7 +147,7 @@ pub(super) fn gaps<M, C>(driver: Driver<M, C>) -> Vec<String> {
         let report = failure(|| test::require_conformance(&link, &outcome));
         let (_, call) = report.split_once("`.accept(").expect("the report has the call");
         let names: Vec<String> = serde_json::from_str(call.split_once(")`.").unwrap().0).unwrap();
-        link.config = link.config.accept(names.iter().map(String::as_str));
+        link = link.configure(|config, _| config.accept(names.iter().map(String::as_str)));
         outcome = test::run(&link);
     }
     test::require_conformance(&link, &outcome);

@@ -1,18 +1,14 @@
 //! Saved failures as regression tests.
 
 use super::log::{Action, correct, fails_with, gaps, lossy, steps, with_effect};
-use super::machine::Machine;
+use crate::machine::Machine;
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::drive;
 use std::fs;
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-fn saved_failure() -> PathBuf {
+fn saved_failure() -> String {
     file_in(&fails_with(lossy(), "Log diverges"))
-}
-
-fn file_in(message: &str) -> PathBuf {
-    message.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap().into()
 }
 
 #[test]
@@ -20,7 +16,7 @@ fn a_pin_fails_until_the_code_is_mended() {
     let file = saved_failure();
     let message = fails_with(lossy().pin_file(&file), "Log diverges: `records` disagrees with the model after Crash");
     assert_eq!(steps(&message), ["Append", "Append", "Sync", "Crash"]);
-    assert!(message.ends_with(&format!("pinned in: {}", file.display())), "{message}");
+    assert!(message.ends_with(&format!("pinned in: {file}")), "{message}");
 
     assert_eq!(correct().pin_file(&file).assert_ok().taken, 28);
 }

@@ -3,10 +3,11 @@
 use super::background::dying_task;
 use super::log::Action::{Crash, Sync};
 use super::log::{Code, Log, correct, fails_with, lossy, steps, with_effect};
+use proofmark_test_support::reports::this_test;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{Config, drive};
 use std::hint::black_box;
-use std::process::{self, Command, Output};
+use std::process::{self, Output};
 use std::time::Duration;
 use std::{env, panic, thread};
 
@@ -86,9 +87,7 @@ pub(super) fn in_own_process(function: fn()) -> Output {
         process::exit(0);
     }
     let directory = tempfile::tempdir().unwrap();
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "1").env_remove("RUST_TEST_NOCAPTURE");
-    command.current_dir(&directory).output().unwrap()
+    this_test().env(VARIABLE, "1").current_dir(&directory).output().unwrap()
 }
 
 /// Runs the current test in a process of its own, and requires that it passes without a visible warning.

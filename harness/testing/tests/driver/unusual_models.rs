@@ -1,7 +1,7 @@
 //! Models that are random, iterate hash tables, or omit a variable from `==`.
 
 use super::log::{fails_with, steps};
-use super::machine::Machine;
+use crate::machine::Machine;
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use std::collections::HashSet;
@@ -33,7 +33,7 @@ fn random() -> u64 {
 #[test]
 fn a_random_model_is_refused() {
     let test = |model: Machine<u64, u64>| drive!(model).create(|_| Ok(())).perform(|(), _, _| Ok(()));
-    let count_up = |&count: &u64, _| Some(50.min(count + 1));
+    let count_up = |&count: &u64, _: u64| Some(50.min(count + 1));
 
     let start = "the model is not deterministic: its actions are random";
     fails_with(test(Machine::new(|_| vec![random()], count_up)), start);
@@ -114,7 +114,7 @@ fn an_omitted_counter_may_overflow() {
 
 #[test]
 fn a_model_without_a_tour_may_panic_only_through_an_omitted_counter() {
-    let walks = |next| {
+    let walks = |next: fn(&Partial<u8>, u8) -> Option<Partial<u8>>| {
         drive!(Machine::new(|_| vec![0, 1], next))
             .create(|_| Ok(()))
             .perform(|(), _, step| step.returns(true, |_| true))

@@ -1,14 +1,14 @@
 //! A test passes only if it has tested what it claims.
 
 use super::log::{Code, Log, correct, fails_with, gaps, steps, uncompared_lossy};
-use super::machine::Machine;
-use crate::models::{Counter, Lamps, Lit, failure};
+use crate::machine::Machine;
+use crate::models::{Lamps, Lit, counting};
+use proofmark_test_support::reports::{failure, this_test};
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Property;
 use proofmark_testing::{Adapted, Config, drive};
-use std::process::Command;
+use std::env;
 use std::time::Duration;
-use std::{env, thread};
 
 #[test]
 fn correct_code_takes_every_transition() {
@@ -67,8 +67,8 @@ fn the_model_keeps_its_fairness() {
     assert_eq!(driver.walk_steps(0).assert_ok().taken, 64);
 }
 
-fn counter(boundary: u64, increment: u64) -> Driver<Counter, u64> {
-    drive!(Counter { boundary })
+fn counter(boundary: u64, increment: u64) -> Driver<Machine<u64, ()>, u64> {
+    drive!(counting(boundary))
         .create(|&initial| Ok(initial))
         .perform(move |count, (), _| {
             *count += increment;
@@ -80,7 +80,7 @@ fn counter(boundary: u64, increment: u64) -> Driver<Counter, u64> {
 #[test]
 fn a_model_without_an_end_passes_only_as_a_sample() {
     let endless = || counter(u64::MAX, 1).max_transitions(1_000);
-    fails_with(endless().walk_steps(100), "Counter is incomplete: the model exceeds `max_transitions` (1,000)");
+    fails_with(endless().walk_steps(100), "Machine is incomplete: the model exceeds `max_transitions` (1,000)");
 
     let coverage = endless().sample(500).assert_ok();
     assert!(coverage.steps >= 500);
@@ -106,14 +106,14 @@ fn the_boundary_is_not_crossed_and_blames_no_code() {
     assert_eq!(coverage.reservations, ["not requested: 1 step that leaves the boundary"]);
 
     let racing = counter(5, 10).internal_or_requested(|()| true).walk_steps(100);
-    let message = fails_with(racing, "Counter is incomplete: `count` disagrees with the model");
+    let message = fails_with(racing, "Machine is incomplete: `count` disagrees with the model");
     assert!(message.contains("unless the code has left the boundary"), "{message}");
 }
 
 #[test]
 fn endless_internal_steps_are_incomplete() {
     let endless = counter(u64::MAX, 1).internal_or_requested(|()| true).max_transitions(100).sample(100);
-    fails_with(endless, "Counter is incomplete: more than 10,000 states may explain `create`");
+    fails_with(endless, "Machine is incomplete: more than 10,000 states may explain `create`");
 }
 
 #[test]
@@ -141,17 +141,17 @@ fn sample_of(model: Machine<u32, u32>, config: Config) -> Driver<Machine<u32, u3
 fn a_sample_checks_more_of_the_model_for_a_goal() {
     let model =
         || Machine::new(|&sum| if sum < 600 { (1..=20).collect() } else { Vec::new() }, |sum, by| Some(sum + by));
-    assert!(gaps(sample_of(model().eventually(|&sum| sum >= 600), Config::new())).is_empty());
-    fails_with(sample_of(model().eventually(|&sum| sum > 600), Config::new()), "Machine violates `goal`");
+    assert!(gaps(sample_of(model().eventually("goal", |_, &sum| sum >= 600), Config::new())).is_empty());
+    fails_with(sample_of(model().eventually("goal", |_, &sum| sum > 600), Config::new()), "Machine violates `goal`");
 }
 
 #[test]
 fn a_property_that_a_sample_leaves_undecided_is_a_gap() {
-    let endless = || Machine::new(|_| vec![1], |sum: &u32, by: u32| Some(sum + by)).always(|_| true);
+    let endless = || Machine::new(|_| vec![1], |sum: &u32, by: u32| Some(sum + by)).always("invariant", |_, _| true);
     let reasons = |model, config| gaps(sample_of(model, config).max_transitions(200)).concat();
     assert_eq!(reasons(endless(), Config::new()), "");
 
-    let of_goal = reasons(endless().eventually(|&sum| sum == u32::MAX), Config::new());
+    let of_goal = reasons(endless().eventually("goal", |_, &sum| sum == u32::MAX), Config::new());
     assert!(of_goal.starts_with("the check of the model has not decided `goal`"), "{of_goal}");
     let of_time = reasons(endless(), Config::new().time_limit(Duration::ZERO));
     assert!(of_time.starts_with("the check of the model has not decided `invariant`"), "{of_time}");
@@ -161,9 +161,7 @@ fn a_property_that_a_sample_leaves_undecided_is_a_gap() {
 fn the_variable_for_the_time_cannot_shorten_a_sample() {
     const VARIABLE: &str = "PROOFMARK_TIME_LIMIT";
     if env::var_os(VARIABLE).is_none() {
-        let mut command = Command::new(env::current_exe().unwrap());
-        let output =
-            command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "200ms").output().unwrap();
+        let output = this_test().env(VARIABLE, "200ms").output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
         return;
     }

@@ -1,7 +1,7 @@
 //! A log whose primary sends its backup one missing entry at a time.
 
-use super::pins::file_in;
 use super::{is_vacuous, passes, violates};
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::nodes::{Fault, Network, Nodes};
 use std::mem::take;
 
@@ -32,6 +32,7 @@ fn a_backup_must_catch_up_without_a_further_proposal() {
 fn a_test_that_states_the_rule_is_not_told_to_drop_it() {
     let report = violates(replicas(false).catches_up_without_requests(), "catching up");
     assert!(!report.contains(OPT_OUT), "{report}");
+    passes(replicas(true).catches_up_without_requests());
 }
 
 fn replicas(repairs_at_tick: bool) -> Nodes<Node, ()> {

@@ -1,14 +1,13 @@
 //! Probes that notice faults from inside the nodes. They must see those of the contract, and no others.
 
-use super::pins::file_in;
 use super::{passes, violates};
 use fastrand::Rng;
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::nodes::{Fault, Network, Nodes, Start};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
 use std::mem::take;
-use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -100,7 +99,7 @@ fn sees(expected: &[&str], network: Network, contract: impl Fn(Nodes<Probe, Disk
 }
 
 /// Returns a pin with random events, whatever the contract. Users have stored these names, so they must stay.
-fn with_random_events(pin: &Path) -> String {
+fn with_random_events(pin: &str) -> String {
     let mut pin: Value = serde_json::from_slice(&fs::read(pin).unwrap()).unwrap();
     let run = pin["run"]["nodes"]["events"].as_array_mut().unwrap();
     run.clear();

@@ -1,14 +1,13 @@
 //! The page, the saved file and the output of a failure, and the environment variables.
 
 use super::backup::{Bug, Disk, Node, log};
-use super::pins::file_in;
 use super::violates;
-use proofmark_engine::internal::output::{END, START};
+use proofmark_base::output::{END, START};
 use proofmark_engine::internal::page::{MARKUP, keep_for_browser};
+use proofmark_test_support::reports::{file_in, line_of, printed, this_test};
 use proofmark_testing::nodes::{Network, Nodes};
 use serde_json::{Value, json};
-use std::process::Command;
-use std::{env, fs, thread};
+use std::{env, fs};
 
 #[test]
 fn a_page_of_nodes_for_the_browser() {
@@ -101,7 +100,7 @@ fn the_variables_select_the_runs_and_the_output_of_the_failure_comes_last() {
     let (output, rest) = rest.split_once(END).unwrap();
     assert!(output.contains(STEP) && output.lines().count() < 30 && !rest.contains(STEP), "{output}{rest}");
 
-    let file = file_in(&found).display().to_string();
+    let file = file_in(&found);
     let repeated = run_inner("broken", ("PROOFMARK_PIN", &file));
     assert!(repeated.contains(&format!("pinned in: {file}")) && repeated.contains(output), "{repeated}");
     assert!(run_inner("mended", ("PROOFMARK_PIN", &file)).contains("note: the test ran only PROOFMARK_PIN"));
@@ -128,15 +127,12 @@ fn printing(bug: Option<Bug>) -> Nodes<Node, Disk> {
 
 /// Runs the current test again with a variable, and returns all that it prints.
 fn run_inner(version: &str, (name, value): (&str, &str)) -> String {
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args([thread::current().name().unwrap(), "--exact"]).env(INNER, version).env(name, value);
-    let output = command.env_remove("RUST_TEST_NOCAPTURE").env_remove("NEXTEST").output().unwrap();
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    printed(this_test().env(INNER, version).env(name, value))
 }
 
 /// Returns the data of the page that a report names.
 pub(crate) fn page_of(report: &str) -> Value {
-    let page = fs::read_to_string(report.lines().find_map(|line| line.strip_prefix("page: ")).unwrap()).unwrap();
+    let page = fs::read_to_string(line_of(report, "page: ")).unwrap();
     let (_, data) = page.split_once(r#"id="failure">"#).unwrap();
     serde_json::from_str(data.split_once("</script>").unwrap().0).unwrap()
 }

@@ -2,8 +2,8 @@
 
 use super::backup::{log, log_with_defaults};
 use super::{STEPS, fails_with, passes};
+use crate::machine::Machine;
 use proofmark_testing::nodes::{Fault, Network, Nodes, Start};
-use proofmark_testing::stateright::Model;
 use std::mem::take;
 
 #[test]
@@ -70,27 +70,9 @@ fn few_runs_decide_anything_under_faults() {
 
 #[test]
 fn crashes_leave_too_many_states_of_the_model() {
-    /// A counter whose action is always enabled, so no later action shows how many a crash has undone.
-    struct Counter;
-
-    impl Model for Counter {
-        type State = u64;
-        type Action = ();
-
-        fn init_states(&self) -> Vec<u64> {
-            vec![0]
-        }
-
-        fn actions(&self, _: &u64, actions: &mut Vec<()>) {
-            actions.push(());
-        }
-
-        fn next_state(&self, count: &u64, (): ()) -> Option<u64> {
-            Some(count + 1)
-        }
-    }
-
-    let test = |actions_per_step| log(None).model(|_| Counter, move |_| vec![(); actions_per_step]).steps(STEPS);
+    // The action is always enabled, so no later action shows how many a crash has undone.
+    let counter = |_| Machine::new(|_| vec![()], |count: &u64, ()| Some(count + 1));
+    let test = |actions_per_step| log(None).model(counter, move |_| vec![(); actions_per_step]).steps(STEPS);
     has_gap(|| test(40), "partly-judged", "incomplete: the model judged only a part of most runs");
     passes(test(1));
 }

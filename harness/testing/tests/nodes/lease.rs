@@ -1,7 +1,7 @@
 //! A server that grants leases to its clients.
 
-use super::pins::file_in;
-use super::{is_vacuous, passes, violates};
+use super::{fails_with, is_vacuous, passes, violates};
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::nodes::{Clock, Fault, LockState, Network, Nodes, Start};
 use std::mem::take;
 use std::time::Duration;
@@ -36,6 +36,18 @@ fn a_lease_must_not_compare_two_clocks() {
     is_vacuous(comparing_clocks().max_offset(MARGIN).pin_file(file), "needs a `max_offset` of");
 }
 
+/// No option is needed for that, also if the server adds an offset of its own to its clock.
+#[test]
+fn by_default_a_lease_that_compares_two_clocks_has_two_holders() {
+    for offset in [Duration::ZERO, Duration::from_secs(3_600)] {
+        let test = |bug| with_offset(bug, offset).without([Fault::Restart]).max_drift(0.0001);
+        // The seed decides whether the failure of `progress` comes first.
+        fails_with(test(Some(Bug::CountsOnServerClock)), "The nodes violate ");
+        violates(test(Some(Bug::CountsOnServerClock)).known_failure("`progress`"), "mutual exclusion");
+        passes(test(None));
+    }
+}
+
 #[test]
 fn a_stored_pin_keeps_the_offsets_of_its_clocks() {
     // Never edit this file: it stands for the pins that users have stored.
@@ -68,12 +80,16 @@ fn comparing_clocks() -> Nodes<Node, u64> {
     lease(Some(Bug::CountsOnServerClock)).max_drift(0.0)
 }
 
-/// The storage has the server's latest token.
 fn lease(bug: Option<Bug>) -> Nodes<Node, u64> {
+    with_offset(bug, Duration::ZERO)
+}
+
+/// The storage has the server's latest token. The server adds the offset to the times that it sends.
+fn with_offset(bug: Option<Bug>, offset: Duration) -> Nodes<Node, u64> {
     let start = move |start: Start, token: &mut u64| {
         // The server may have granted a lease just before its crash.
         let end = if start.id == 0 && start.restarts > 0 { Some(start.clock.now() + LEASE + MARGIN) } else { None };
-        Node { clock: start.clock, bug, token: *token, end, outbox: Vec::new() }
+        Node { clock: start.clock, offset, bug, token: *token, end, outbox: Vec::new() }
     };
     Nodes::new(Network::Datagrams, start, |node| take(&mut node.outbox), Node::receive)
         .sizes([1])
@@ -96,6 +112,7 @@ enum Message {
 
 struct Node {
     clock: Clock,
+    offset: Duration,
     bug: Option<Bug>,
     token: u64,
     /// The end of the lease that it has granted, or holds.
@@ -108,7 +125,7 @@ impl Node {
         let now = self.clock.now();
         match message {
             Message::Ask(since) if self.end.is_none() => {
-                let since = if self.bug == Some(Bug::CountsOnServerClock) { now } else { since };
+                let since = if self.bug == Some(Bug::CountsOnServerClock) { now + self.offset } else { since };
                 self.token += 1;
                 self.end = Some(now + LEASE + MARGIN);
                 self.outbox.push((from, Message::Grant { since, token: self.token }));

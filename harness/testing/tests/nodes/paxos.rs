@@ -1,7 +1,8 @@
 //! Single-decree Paxos. Each node can propose and learn, and the servers are the acceptors.
 
-use super::{passes, violates};
+use super::{STEPS, passes, violates};
 use proofmark_testing::nodes::{Fault, Network, Nodes};
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
 #[test]
@@ -39,8 +40,36 @@ fn a_client_that_learns_a_value_must_agree() {
 #[test]
 fn a_ballot_has_one_leader_but_a_round_does_not() {
     let leads = |node: &mut Node| node.promises.len() > node.acceptors / 2;
-    passes(paxos(None).leaders(|node| node.disk.round * 100 + node.id as u64, leads));
-    violates(paxos(None).leaders(|node| node.disk.round, leads), "one leader per term");
+    passes(paxos(None).leaders(|node| node.ballot.0 * 100 + node.id as u64, leads));
+    violates(paxos(None).leaders(|node| node.ballot.0, leads), "one leader per term");
+}
+
+#[test]
+fn a_small_budget_gives_many_decisions() {
+    let coverage = passes(with_timers(None));
+    assert!(coverage.decisions > STEPS / 1_000, "{coverage}");
+}
+
+/// This needs three ballots, a restart, and a decision of which two nodes do not hear.
+#[test]
+fn an_acceptor_must_store_the_ballot_of_its_vote() {
+    let report = violates(with_timers(Some(Bug::StoresPromiseAsBallotOfVote)).sizes([3]).steps(300_000), "agreement");
+    assert!(report.contains("restarts"), "{report}");
+}
+
+#[test]
+fn nodes_also_restart_after_they_have_learned_the_decision() {
+    let report = violates(with_timers(Some(Bug::StoresNothingAfterDecision)).steps(100_000), "agreement");
+    assert!(report.contains("restarts"), "{report}");
+}
+
+/// The quorum is one too large, so a cluster of three stops when any one node is down.
+#[test]
+fn by_default_a_minority_may_stay_down() {
+    let minority = |nodes| (nodes - 1) / 2;
+    violates(with_timers(Some(Bug::LargeQuorum)), "progress");
+    violates(with_timers(Some(Bug::LargeQuorum)).tolerated_failures(minority), "progress");
+    passes(with_timers(None).tolerated_failures(minority));
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -48,28 +77,55 @@ enum Bug {
     ForgetsVote,
     ClientLearnsItsOwnValue,
     LargeQuorum,
+    StoresPromiseAsBallotOfVote,
+    StoresNothingAfterDecision,
 }
 
+/// Returns nodes that begin a ballot for each proposal, and do not store the decision.
 fn paxos(bug: Option<Bug>) -> Nodes<Node, Disk> {
+    nodes(bug, false).consensus(Node::propose, |node| node.disk.decided)
+}
+
+/// Returns nodes that retry on a timer and spread the decision at once, so a bug has little time to show.
+fn with_timers(bug: Option<Bug>) -> Nodes<Node, Disk> {
+    let propose_once = |node: &mut Node, value| {
+        if node.wanted.is_none() && node.disk.decided.is_none() {
+            node.propose(value);
+        }
+    };
+    nodes(bug, true).tick(5, Node::tick).consensus(propose_once, |node| node.disk.decided)
+}
+
+fn nodes(bug: Option<Bug>, stores_decision: bool) -> Nodes<Node, Disk> {
     Nodes::new(
         Network::Datagrams,
         move |start, disk: &mut Disk| Node {
             id: start.id,
             acceptors: start.nodes,
             bug,
+            rng: fastrand::Rng::with_seed(start.seed),
             disk: *disk,
-            ..Node::default()
+            wanted: None,
+            ballot: Ballot::default(),
+            value: None,
+            promises: BTreeMap::new(),
+            acceptances: BTreeSet::new(),
+            ticks_left: 4,
+            outbox: Vec::new(),
         },
         |node| take(&mut node.outbox),
         Node::receive,
     )
     .crash(move |node, disk, _| {
         *disk = node.disk;
-        if bug == Some(Bug::ForgetsVote) {
-            disk.vote = None;
+        disk.decided.take_if(|_| !stores_decision);
+        match bug {
+            Some(Bug::ForgetsVote) => disk.vote = None,
+            Some(Bug::StoresPromiseAsBallotOfVote) => disk.vote = disk.vote.map(|(_, value)| (disk.promised, value)),
+            Some(Bug::StoresNothingAfterDecision) if disk.decided.is_some() => *disk = Disk::default(),
+            _ => {}
         }
     })
-    .consensus(Node::propose, |node| node.learned)
 }
 
 /// A round and its proposer.
@@ -80,10 +136,11 @@ type Vote = (Ballot, u64);
 enum Message {
     Prepare(Ballot),
     Promise(Ballot, Option<Vote>),
-    Refuse(Ballot),
     Accept(Vote),
-    Accepted(Vote),
-    Chosen(u64),
+    Accepted(Ballot),
+    Refuse(Ballot),
+    Ask,
+    Decided(u64),
 }
 
 #[derive(Clone, Copy, Default)]
@@ -91,30 +148,47 @@ struct Disk {
     round: u64,
     promised: Ballot,
     vote: Option<Vote>,
+    decided: Option<u64>,
 }
 
-#[derive(Default)]
 struct Node {
     id: usize,
     acceptors: usize,
     bug: Option<Bug>,
+    rng: fastrand::Rng,
     disk: Disk,
+    wanted: Option<u64>,
+    /// The ballot under way, and its value once a quorum has promised.
     ballot: Ballot,
-    highest_round: u64,
-    own_value: u64,
-    highest_vote: Option<Vote>,
-    promises: Vec<usize>,
-    acceptances: Vec<usize>,
-    learned: Option<u64>,
+    value: Option<u64>,
+    promises: BTreeMap<usize, Option<Vote>>,
+    acceptances: BTreeSet<usize>,
+    ticks_left: u64,
     outbox: Vec<(usize, Message)>,
 }
 
 impl Node {
     fn propose(&mut self, value: u64) {
-        self.own_value = value;
-        self.disk.round = self.disk.round.max(self.highest_round) + 1;
+        self.wanted = Some(value);
+        self.begin_ballot();
+    }
+
+    fn tick(&mut self) {
+        if self.disk.decided.is_some() {
+            return;
+        }
+        if self.ticks_left > 0 {
+            self.ticks_left -= 1;
+            return;
+        }
+        self.ticks_left = self.rng.u64(2..5);
+        if self.wanted.is_some() { self.begin_ballot() } else { self.broadcast(Message::Ask) }
+    }
+
+    fn begin_ballot(&mut self) {
+        self.disk.round = self.disk.round.max(self.disk.promised.0) + 1;
         self.ballot = (self.disk.round, self.id);
-        self.highest_vote = None;
+        self.value = None;
         self.promises.clear();
         self.acceptances.clear();
         self.broadcast(Message::Prepare(self.ballot));
@@ -123,6 +197,9 @@ impl Node {
     fn receive(&mut self, from: usize, message: Message) {
         let quorum = self.acceptors / 2 + 1 + usize::from(self.bug == Some(Bug::LargeQuorum));
         match message {
+            Message::Ask | Message::Prepare(_) if let Some(value) = self.disk.decided => {
+                self.outbox.push((from, Message::Decided(value)));
+            }
             Message::Prepare(ballot) | Message::Accept((ballot, _)) if ballot < self.disk.promised => {
                 self.outbox.push((from, Message::Refuse(self.disk.promised)));
             }
@@ -133,29 +210,29 @@ impl Node {
             Message::Accept(vote @ (ballot, _)) => {
                 self.disk.promised = ballot;
                 self.disk.vote = Some(vote);
-                self.outbox.push((from, Message::Accepted(vote)));
+                self.outbox.push((from, Message::Accepted(ballot)));
             }
-            Message::Promise(ballot, vote) if ballot == self.ballot && !self.promises.contains(&from) => {
-                self.promises.push(from);
-                self.highest_vote = self.highest_vote.max(vote);
+            Message::Promise(ballot, vote) if ballot == self.ballot && self.value.is_none() => {
+                self.promises.insert(from, vote);
                 if self.promises.len() == quorum {
-                    let value = self.highest_vote.map_or(self.own_value, |(_, value)| value);
-                    self.broadcast(Message::Accept((ballot, value)));
+                    self.value = self.promises.values().flatten().max().map(|&(_, value)| value).or(self.wanted);
+                    self.broadcast(Message::Accept((ballot, self.value.unwrap())));
                 }
             }
-            Message::Accepted((ballot, value)) if ballot == self.ballot && !self.acceptances.contains(&from) => {
-                self.acceptances.push(from);
-                if self.acceptances.len() == quorum {
-                    self.learned = Some(value);
+            Message::Accepted(ballot) if ballot == self.ballot => {
+                // A node that has lost its round may get an old answer for a ballot that has no value yet.
+                let Some(value) = self.value else { return };
+                if self.acceptances.insert(from) && self.acceptances.len() == quorum {
+                    self.disk.decided = Some(value);
                     if self.bug == Some(Bug::ClientLearnsItsOwnValue) {
-                        self.learned = Some(self.own_value);
+                        self.disk.decided = self.wanted;
                     }
-                    self.broadcast(Message::Chosen(value));
+                    self.broadcast(Message::Decided(value));
                 }
             }
-            Message::Refuse((round, _)) => self.highest_round = self.highest_round.max(round),
-            Message::Chosen(value) => self.learned = Some(value),
-            Message::Promise(..) | Message::Accepted(_) => {}
+            Message::Refuse((round, _)) => self.disk.round = self.disk.round.max(round),
+            Message::Decided(value) => self.disk.decided = Some(value),
+            Message::Ask | Message::Promise(..) | Message::Accepted(_) => {}
         }
     }
 

@@ -1,11 +1,11 @@
 //! Saved failures as regression tests.
 
 use super::backup::{Bug, Disk, Node, log, replicas};
-use super::{fails_with, failure, is_vacuous, passes, violates};
+use super::{fails_with, is_vacuous, passes, violates};
 use fastrand::Rng;
+use proofmark_test_support::reports::{failure, file_in};
 use proofmark_testing::nodes::{Fault, Nodes};
 use std::fs;
-use std::path::{Path, PathBuf};
 
 #[test]
 fn a_pin_fails_until_the_code_is_mended() {
@@ -16,8 +16,8 @@ fn a_pin_fails_until_the_code_is_mended() {
 
 #[test]
 fn a_stored_pin_still_catches_its_bug() {
-    catches(broken(), Path::new(STORED));
-    catches(broken(), Path::new("../../tests/data/node-pins/4ea0f633/older-log.json"));
+    catches(broken(), STORED);
+    catches(broken(), "../../tests/data/node-pins/4ea0f633/older-log.json");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_pin_may_have_other_line_endings_but_no_other_encoding() {
     fails_with(broken().pin_file("tests/driver/lost-record.json"), "cannot use the pin");
 
     fs::write(&file, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
-    catches(broken(), &file);
+    catches(broken(), file.to_str().unwrap());
     fs::write(&file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
     assert!(fails_with(broken().pin_file(&file), "cannot use the pin").contains("UTF-8"));
 }
@@ -95,13 +95,9 @@ fn a_damaged_pin_never_blames_correct_code() {
         fs::write(&file, &damaged).unwrap();
 
         // The second pin ends the test before its search.
-        let report = failure(log(None).pin_file(&file).pin_file(&missing));
+        let report = failure(|| log(None).pin_file(&file).pin_file(&missing).assert_ok());
         assert!(report.starts_with("cannot use the pin") || report.contains("tests nothing"), "{report}\n{damaged}");
     }
-}
-
-pub(super) fn file_in(report: &str) -> PathBuf {
-    report.lines().find_map(|line| line.strip_prefix("saved as: ")).unwrap().into()
 }
 
 fn broken() -> Nodes<Node, Disk> {
@@ -109,9 +105,9 @@ fn broken() -> Nodes<Node, Disk> {
 }
 
 #[track_caller]
-fn catches(test: Nodes<Node, Disk>, file: &Path) {
+fn catches(test: Nodes<Node, Disk>, file: &str) {
     let report = violates(test.pin_file(file), RULE);
-    assert!(report.ends_with(&format!("pinned in: {}", file.display())), "{report}");
+    assert!(report.ends_with(&format!("pinned in: {file}")), "{report}");
 }
 
 const RULE: &str = "no lost decision";

@@ -1,9 +1,9 @@
 //! Large tests. Limits on memory apply to a whole process, so each test runs in its own.
 
 use super::files::page_of;
-use super::pins::file_in;
 use super::{STEPS, fails_with, violates};
 use proofmark_check::memory;
+use proofmark_test_support::reports::file_in;
 use proofmark_test_support::with_address_space;
 use proofmark_testing::nodes::{Network, Nodes};
 use std::fs;

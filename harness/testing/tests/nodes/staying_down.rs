@@ -1,8 +1,8 @@
 //! The nodes that may stay down: a minority by default, or those that the state allows.
 
 use super::backup::log_with_defaults;
-use super::pins::file_in;
 use super::{is_vacuous, passes, violates};
+use proofmark_test_support::reports::file_in;
 use proofmark_testing::nodes::{Fault, Network, Nodes};
 use std::mem::take;
 

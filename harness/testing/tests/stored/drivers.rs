@@ -2,7 +2,7 @@
 
 use super::data;
 use super::queue::{Action, Queue};
-use crate::models::failure;
+use proofmark_test_support::reports::failure_starts;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::{Config, drive};
 use serde_json::Value;
@@ -13,8 +13,7 @@ use std::fs;
 fn a_pin_repeats_all_its_steps_and_catches_its_bug() {
     for file in ["driver-pins/d6af6282/pops-newest.json", "driver-pins/d6af6282/lifo-6fd0d0e423.json"].map(data) {
         let stored: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-        let report = failure(|| driver(VecDeque::pop_back).pin_file(&file).assert_ok());
-        assert!(report.starts_with("lifo diverges"), "{report}");
+        let report = failure_starts(|| driver(VecDeque::pop_back).pin_file(&file).assert_ok(), "lifo diverges");
         assert!(report.ends_with(&format!("pinned in: {}", file.display())), "{report}");
 
         let mut rest = report.as_str();

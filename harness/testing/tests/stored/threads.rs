@@ -1,9 +1,9 @@
 //! Stored pins of `Threads`. Each test has `max_calls(0)`, so that no search follows the pin.
 
 use super::data;
-use crate::models::failure;
 use loom::sync::Mutex;
 use loom::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use proofmark_test_support::reports::failure;
 use proofmark_testing::threads::{Threads, Value};
 use std::fs;
 use std::future::poll_fn;

@@ -87,9 +87,9 @@ impl Sequential for Locks {
 }
 
 /// Hides the parts of a specification.
-struct Whole<S>(S);
+struct Whole<'a, S>(&'a S);
 
-impl<S: Sequential> Sequential for Whole<S> {
+impl<S: Sequential> Sequential for Whole<'_, S> {
     type State = S::State;
     type Operation = S::Operation;
     type Response = S::Response;
@@ -129,7 +129,7 @@ fn no_part_uses_up_what_the_others_need() {
     assert_eq!(linearize(&Registers, &history, 1_000), Linearizability::Unknown);
 
     let stale = history.at_once(('b', Read), Value(0));
-    assert_eq!(linearize(&Whole(Registers), &history, 1_000), Linearizability::Unknown);
+    assert_eq!(linearize(&Whole(&Registers), &history, 1_000), Linearizability::Unknown);
     match linearize(&Registers, &history, 1_000) {
         Linearizability::NotLinearizable { stuck } => assert_eq!(stuck.overdue, stale),
         other => panic!("{other:?}"),
@@ -212,20 +212,6 @@ fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Re
     Ok(())
 }
 
-impl<S: Sequential> Sequential for &S {
-    type State = S::State;
-    type Operation = S::Operation;
-    type Response = S::Response;
-
-    fn initial(&self) -> S::State {
-        (*self).initial()
-    }
-
-    fn after(&self, state: &S::State, asked: &S::Operation, response: Option<&S::Response>) -> Option<S::State> {
-        (*self).after(state, asked, response)
-    }
-}
-
 proptest! {
     #[test]
     fn registers_are_judged_by_parts_as_a_whole(history in histories(accesses_by_key(), 24)) {
@@ -239,6 +225,6 @@ proptest! {
 
     #[test]
     fn agrees_on_locks_with_a_judge_that_tries_every_order(history in histories(asks(), 6)) {
-        agrees(&Whole(Locks), &history)?;
+        agrees(&Whole(&Locks), &history)?;
     }
 }
