@@ -2,11 +2,12 @@
 
 use crate::names::InputError;
 use crate::read::DEEPEST;
-use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet, Title};
 use std::fmt;
 use std::ops::Range;
 
-/// Error for a file that was refused. Its text shows the line with a caret under the mistake.
+/// Error for a file that was refused. Its text shows the line with a caret under the mistake. Like any error, it
+/// leaves the prefix `error: ` to the program that prints it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileError(String);
 
@@ -104,8 +105,7 @@ impl Wrong {
             .path(path)
             .fold(true)
             .annotation(AnnotationKind::Primary.span(place).label(self.label.as_str()));
-        let report: &[Group<'_>] = &[Level::ERROR.primary_title(self.what.as_str()).element(snippet)];
-        let shown = Renderer::plain().render(report);
+        let shown = Renderer::plain().render(&[title(&self.what).element(snippet)]);
         FileError(std::iter::once(shown).chain(self.more.iter().cloned()).collect::<Vec<_>>().join("\n  "))
     }
 
@@ -116,14 +116,19 @@ impl Wrong {
             None => text.clone(),
         };
         // The renderer replaces the control characters in a title.
-        let title = |text| Renderer::plain().render(&[Group::with_title(Level::ERROR.primary_title(cut(text)))]);
+        let title = |text| Renderer::plain().render(&[Group::with_title(title(&cut(text)))]);
         let mut lines = vec![format!("{}\n --> {position}", title(&self.what))];
         if !self.label.is_empty() {
-            lines.push(title(&self.label).trim_start_matches("error: ").to_owned());
+            lines.push(title(&self.label));
         }
         lines.extend(self.more.iter().map(cut));
         FileError(lines.join("\n  "))
     }
+}
+
+/// Returns the heading of an error. Its further lines stand below the first, once the program has added its prefix.
+fn title(text: &str) -> Title<'static> {
+    Level::ERROR.no_name().primary_title(text.replace('\n', "\n       "))
 }
 
 impl fmt::Display for FileError {
@@ -149,7 +154,7 @@ mod tests {
         let text = format!("one\n{}!", "ä".repeat(LONGEST_EXCERPT));
         let wrong = Wrong::new("wrong", format!("\u{1b}{}", &text[4..]), text.len() - 1..text.len());
         let shown = wrong.with(["do so".to_owned()]).show("file", &text).to_string();
-        assert!(shown.starts_with("error: wrong\n --> file:2:1048577\n  "), "{shown}");
+        assert!(shown.starts_with("wrong\n --> file:2:1048577\n  "), "{shown}");
         assert!(shown.ends_with("ää...\n  do so") && shown.len() < 2_000 && !shown.contains('\u{1b}'), "{shown}");
     }
 
@@ -158,7 +163,7 @@ mod tests {
         let text = "one\ntwo\nthree\n".repeat(3);
         let at = text.rfind("two").unwrap();
         let shown = Wrong::new("wrong", "here", at..at + 3).with(["do so".to_owned()]).show("file", &text).to_string();
-        assert_eq!(shown, "error: wrong\n --> file:8:1\n  |\n8 | two\n  | ^^^ here\n  do so");
+        assert_eq!(shown, "wrong\n --> file:8:1\n  |\n8 | two\n  | ^^^ here\n  do so");
         // What is missing at the end stands behind the last line.
         let end = Wrong::new("wrong", "here", text.len()..text.len()).show("file", &text).to_string();
         assert!(end.contains("file:10:1"), "{end}");

@@ -92,7 +92,7 @@ pub(crate) fn whole(mut source: Source<'_>) -> Result<String, String> {
 }
 
 pub(crate) fn cannot_read(name: &str, why: &str) -> FileError {
-    FileError::new(format!("error: cannot read {name}: {why}"))
+    FileError::new(format!("cannot read {name}: {why}"))
 }
 
 /// Returns the error message for a file above the limit.

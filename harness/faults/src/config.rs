@@ -113,7 +113,7 @@ impl Test {
     /// # Errors
     /// If the file cannot be read or has a mistake, which the error shows with its line.
     pub fn read(path: &Path, variables: &[(String, String)]) -> Result<Self, Error> {
-        Self::parse(&proofmark_input::read(path).map_err(Error::of_file)?, path, variables)
+        Self::parse(&proofmark_input::read(path).map_err(Error::new)?, path, variables)
     }
 
     /// Like [`read`](Self::read), for the text of a file at this path.
@@ -125,7 +125,7 @@ impl Test {
             let limit = MAX_FILE_BYTES >> 20;
             return Err(Error::new(format!("{} is larger than the limit of {limit} MiB for a test", path.display())));
         }
-        let show = |wrong: Wrong| Error::of_file(wrong.show(&path.display().to_string(), text));
+        let show = |wrong: Wrong| Error::new(wrong.show(&path.display().to_string(), text));
         let document = DeTable::parse(text).map_err(|error| {
             let place = error.span().unwrap_or_default();
             let place = text.floor_char_boundary(place.start)..text.ceil_char_boundary(place.end);
@@ -226,7 +226,7 @@ impl Test {
     /// # Errors
     /// If the file is no plan, or the plan does not fit this test.
     pub fn read_plan(&self, path: &Path) -> Result<Plan, Error> {
-        let text = proofmark_input::read(path).map_err(Error::of_file)?;
+        let text = proofmark_input::read(path).map_err(Error::new)?;
         let plan = Plan::from_json(&text).map_err(Error::new).and_then(|plan| self.validate(&plan).map(|()| plan));
         plan.map_err(|error| Error::new(format!("{}: {error}", path.display())))
     }

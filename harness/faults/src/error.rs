@@ -2,7 +2,6 @@
 
 use crate::record::HostLog;
 use crate::remains;
-use proofmark_input::excerpt::FileError;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fmt, io};
@@ -43,11 +42,6 @@ impl Error {
 
     pub(crate) fn with_remains(self, logs: Vec<HostLog>, directory: TempDir) -> Self {
         Self { remains: Some(Arc::new(Remains { logs, directory })), ..self }
-    }
-
-    #[expect(clippy::needless_pass_by_value, reason = "it is given to `map_err`")]
-    pub(crate) fn of_file(error: FileError) -> Self {
-        Self::new(error.to_string().trim_start_matches("error: "))
     }
 }
 

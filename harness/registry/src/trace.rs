@@ -34,7 +34,7 @@ pub fn case_for(
     mutant: Option<&str>,
 ) -> Result<Case, InputError> {
     let header = inputs.first().map(external_trace::header_of).transpose();
-    let header = header.map_err(|error| InputError::new(error.to_string().trim_start_matches("error: ")))?;
+    let header = header.map_err(|error| InputError::new(error.to_string()))?;
     let header = header.flatten().filter(|header| header.model.as_deref() == Some(row.name));
     let constants = header.map_or_default(|header| header.set());
     row.case(bound, &[&constants, set].concat(), mutant)

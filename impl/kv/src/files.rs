@@ -49,9 +49,9 @@ impl Certificates {
     }
 }
 
-/// Reads a text file in any supported encoding. The error has no `error: `, which the program adds when it prints one.
+/// Reads a text file in any supported encoding.
 pub(crate) fn read_text(path: &Path) -> std::result::Result<String, String> {
-    proofmark_input::read(path).map_err(|error| error.to_string().trim_start_matches("error: ").to_owned())
+    proofmark_input::read(path).map_err(|error| error.to_string())
 }
 
 /// Creates a snapshot file from a cluster. Returns its revision and its number of keys.

@@ -85,7 +85,7 @@ pub fn main() -> ExitCode {
     match exit {
         Exit::Closed => {}
         Exit::No => note(&message),
-        _ => note(&format!("error: {message}")),
+        _ => note(&format!("{ERROR_PREFIX}{message}")),
     }
     ExitCode::from(exit as u8)
 }
@@ -165,6 +165,9 @@ fn cannot_run(program: &std::ffi::OsStr, error: &io::Error) -> Failure {
 fn usage(message: impl Into<String>) -> Failure {
     Failure(Exit::Usage, message.into())
 }
+
+/// The start of the line with which the program fails. A local cluster finds it in the log of a node.
+const ERROR_PREFIX: &str = "error: ";
 
 impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {

@@ -92,7 +92,7 @@ impl Cluster<'_> {
             () = wait_until_ready(&self.peers, !self.http.is_empty()) => {}
             Some(Ok((id, status))) = self.exits.join_next() => {
                 let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-                let reason = last_message(&log).trim_start_matches("error: ");
+                let reason = last_message(&log).trim_start_matches(crate::ERROR_PREFIX);
                 let exit = if status?.code() == Some(Exit::Usage as i32) { Exit::Usage } else { Exit::Io };
                 return Err(Failure(exit, format!("node {id} did not start: {reason}")));
             }

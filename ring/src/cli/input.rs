@@ -83,10 +83,7 @@ pub(crate) fn keys(path: &Path) -> Result<Vec<String>> {
 }
 
 fn read(path: &Path) -> Result<String> {
-    proofmark_input::read(path).map_err(|error| {
-        let message = error.to_string();
-        Failure::Usage(message.strip_prefix("error: ").unwrap_or(&message).trim_end().to_owned())
-    })
+    proofmark_input::read(path).map_err(|error| Failure::Usage(error.to_string()))
 }
 
 /// Finds a member by its name, or by any spelling that a list may have for it.

@@ -75,7 +75,7 @@ fn a_file_beyond_the_limit_is_refused_unread() {
 #[test]
 fn what_has_no_end_is_read_up_to_the_limit() {
     let refused = read(Path::new("/dev/zero")).unwrap_err().to_string();
-    assert_eq!(refused, "error: cannot read /dev/zero: it is larger than the limit of 64 MiB");
+    assert_eq!(refused, "cannot read /dev/zero: it is larger than the limit of 64 MiB");
     assert_eq!(read(Path::new("/dev/null")).unwrap(), "");
 }
 

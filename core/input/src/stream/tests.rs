@@ -54,7 +54,7 @@ fn gzip_that_is_cut_or_damaged_is_refused() {
     let whole = [first.as_slice(), &second].concat();
     for length in (2..whole.len()).filter(|&length| length != first.len()) {
         let refused = piped(whole[..length].to_vec()).unwrap_err().to_string();
-        assert_eq!(refused, "error: cannot read pipe: the gzip data is cut off before its end", "{length}");
+        assert_eq!(refused, "cannot read pipe: the gzip data is cut off before its end", "{length}");
     }
     let mut wrong_checksum = first.clone();
     wrong_checksum[first.len() - 5] ^= 1;

@@ -387,7 +387,6 @@ proptest! {
         }
         let started = Instant::now();
         if let Err(error) = stepped(&text) {
-            prop_assert!(error.starts_with("error: "), "{}", error);
             prop_assert!(error.contains("damaged:"), "{}", error);
         }
         prop_assert!(started.elapsed() < Duration::from_secs(10));

@@ -159,8 +159,7 @@ fn from_environment(environment: &Environment) -> Result<Vec<Setting>> {
 
 fn from_file(path: &Path) -> Result<Vec<Setting>> {
     let text = crate::files::read_text(path).map_err(usage)?;
-    let show = |wrong: Wrong| wrong.show(&path.display().to_string(), &text).to_string();
-    parse_file(path, &text).map_err(|wrong| usage(show(wrong).trim_start_matches("error: ")))
+    parse_file(path, &text).map_err(|wrong| usage(wrong.show(&path.display().to_string(), &text).to_string()))
 }
 
 fn parse_file(path: &Path, text: &str) -> std::result::Result<Vec<Setting>, Wrong> {
