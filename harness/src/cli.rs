@@ -193,8 +193,7 @@ fn report_failure(failure: &Failure) -> u8 {
     use output::BAD;
     match failure {
         Failure::Usage(text) => {
-            let plain = text.strip_prefix("error: ").unwrap_or(text);
-            note(format_args!("{BAD}error{BAD:#}: {plain}"));
+            note(format_args!("{BAD}error{BAD:#}: {text}"));
             exit::USAGE
         }
         Failure::Lost(text) => {
@@ -210,6 +209,11 @@ fn report_failure(failure: &Failure) -> u8 {
             exit::INTERNAL
         }
     }
+}
+
+/// Calls a user's code. A panic there is an internal error, whose message says what the program was `doing`.
+fn guarded<T>(doing: &str, call: impl FnOnce() -> T) -> Result<T, Failure> {
+    panics::catch(call).map_err(|panicked| Failure::Internal(format!("while {doing}: {panicked}")))
 }
 
 impl From<FileError> for Failure {

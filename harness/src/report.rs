@@ -15,6 +15,7 @@ mod reservations;
 pub mod size;
 #[cfg(test)]
 mod tests;
+mod tone;
 mod view;
 
 pub use driver::DriverDetails;
@@ -22,6 +23,7 @@ pub use files::{Files, file_in_report};
 pub use proofmark_check::text::count;
 pub use proofmark_registry::{WriteError, write_atomically};
 pub use reservations::Reservation;
+pub(crate) use tone::Tone;
 
 use format::link_option;
 use proofmark_check::Cut;

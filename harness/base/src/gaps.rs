@@ -7,7 +7,6 @@
 use crate::Verdict;
 use crate::repeat::quote;
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
 /// A promise that was not checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +42,12 @@ pub struct Refusal {
     pub verdict: Verdict,
     /// The reason for that verdict on the first line. Then come advice, the other gaps, and the call that accepts them.
     pub text: String,
+    /// The first line of `text`.
+    pub reason: String,
+    /// The lines of `text` between its first and its last.
+    pub advice: String,
+    /// The call or the options that accept the gaps.
+    pub remedy: String,
 }
 
 /// A kind of gap.
@@ -120,15 +125,16 @@ impl Accepted {
         // The worse verdict comes first. Gaps of one kind share their advice.
         open.sort_by_key(|gap| (gap.kind.verdict, gap.kind.name));
 
-        let mut text = String::new();
+        let mut lines = Vec::new();
         for of_kind in open.chunk_by(|one, other| one.kind == other.kind) {
             let reasons: Vec<_> = of_kind.iter().map(|gap| gap.reason.as_str()).collect();
-            let prefix = if text.is_empty() { "" } else { "also: " };
-            let _ = writeln!(text, "{prefix}{}\n{}", reasons.join("; "), of_kind[0].kind.advice);
+            let prefix = if lines.is_empty() { "" } else { "also: " };
+            lines.extend([format!("{prefix}{}", reasons.join("; ")), of_kind[0].kind.advice.to_owned()]);
         }
-        let names: Vec<_> = open.iter().map(|gap| gap.name()).collect();
-        let _ = write!(text, "If this is intended, add `{}`.", self.spelling.accepting(&names));
-        Err(Refusal { verdict: open[0].kind.verdict, text })
+        let (reason, advice) = (lines.remove(0), lines.join("\n"));
+        let remedy = self.spelling.accepting(&open.iter().map(|gap| gap.name()).collect::<Vec<_>>());
+        let text = format!("{reason}\n{advice}\nIf this is intended, add `{remedy}`.");
+        Err(Refusal { verdict: open[0].kind.verdict, text, reason, advice, remedy })
     }
 
     /// Returns whether this gap is accepted.

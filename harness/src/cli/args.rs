@@ -537,25 +537,11 @@ mod tests {
 
     #[test]
     fn links_have_names_and_codes_in_any_case() {
-        let typed = [
-            "proofmark",
-            "conform",
-            "--all",
-            "--link",
-            "Refinement,TRACE-VALIDATION,model-driven-tests,l5,interleavings,L2",
-        ];
-        let Some(Command::Conform(conform)) = Cli::parse_from(typed).command else { panic!("another command") };
-        assert_eq!(
-            conform.link,
-            [
-                Link::Refinement,
-                Link::TraceValidation,
-                Link::ModelDrivenTests,
-                Link::ClientHistories,
-                Link::Interleavings,
-                Link::TraceValidation
-            ]
-        );
+        let typed = "proofmark conform --all --link Refinement,TRACE-VALIDATION,model-driven-tests,l5,interleavings,L2";
+        let Some(Command::Conform(conform)) = Cli::parse_from(typed.split(' ')).command else {
+            panic!("another command")
+        };
+        assert_eq!(conform.link, [&Link::OF_CODE[..], &[Link::TraceValidation]].concat());
     }
 
     #[test]

@@ -4,14 +4,11 @@ use super::conform::{Planned, show_field, style_of};
 use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, plain};
 use super::session::Session;
-use super::{CommandResult, Failure, exit, interrupt, panics};
+use super::{CommandResult, Failure, exit, guarded, interrupt};
 use crate::report::format::{self, count, duration, interleavings, plural};
-use proofmark_conform::interleave::{
-    self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
-};
+use proofmark_conform::interleave::{self, CaseResult, CaseResults, HistorySelector, RUN_CASE, Runner};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_registry::{InputError, Registry, SystemEntry};
-use proofmark_vocabulary::Profile;
 use std::ffi::OsString;
 use std::time::Instant;
 
@@ -66,22 +63,12 @@ pub(super) fn runner() -> Result<Runner, Failure> {
         .map_err(|cause| Failure::Internal(format!("cannot find the executable of this program: {cause}")))
 }
 
-/// The cases of a profile, the likeliest to notice a mutant first.
-pub(super) fn of_profile(
-    system: &SystemEntry,
-    interleavings: &dyn Interleavings,
-    profile: Profile,
-    mutant: Option<&str>,
-) -> Result<Vec<Case>, Failure> {
-    panics::catch(|| interleave::cases(interleavings, profile, mutant))
-        .map_err(|panicked| Failure::Internal(format!("while asking {} for its cases: {panicked}", system.name)))
-}
-
 /// Runs the cases of a system; nothing where the user stopped that.
 pub(super) fn run(session: &Session<'_>, planned: &Planned<'_>) -> Result<Option<Conformance>, Failure> {
     let (system, mutant) = (planned.system, planned.plan.mutant);
     let Some(interleavings) = system.interleavings else { return Ok(None) };
-    let cases = planned.depth.cases(of_profile(system, interleavings, planned.depth.profile(), mutant)?);
+    let of_profile = || interleave::cases(interleavings, planned.depth.profile(), mutant);
+    let cases = planned.depth.cases(guarded(&format!("asking {} for its cases", system.name), of_profile)?);
     let started = Instant::now();
     let watcher = session.watcher(system.name.to_owned());
     let CaseResults { results, called, .. } =

@@ -61,7 +61,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         if interrupt::requested() {
             break;
         }
-        if done > 0 && !session.json() && !session.global.quiet {
+        if done > 0 && session.is_verbose() {
             session.out.line("");
         }
         done += 1;
@@ -72,7 +72,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Check) -> CommandResult {
         });
         let Some((judgement, mut extra)) = session.attempt(checked) else { continue };
         extra.remarks.extend(case.subject.advice().map(ToOwned::to_owned));
-        extra.remarks.extend(size::hint(judgement.cut.as_deref(), &options).filter(|_| args.walks().is_none()));
+        extra.remarks.extend(size::hint(judgement.ended_by.as_ref()).filter(|_| args.walks().is_none()));
         let planted = mutant.as_deref().map(|mutant| row.mutant(mutant)).transpose()?;
         let survival = planted.and_then(|planted| survival(planted, row.target.1, case, &judgement));
         session.show(&judgement, &extra, survival.as_deref())?;
@@ -106,7 +106,7 @@ fn in_memory(case: &Case, options: &Options, watch: &dyn Watch) -> Result<(Judge
         _ => None,
     };
     extra.remarks.extend(remark);
-    if options.memory.is_some_and(|limit| judgement.cut == Some(Cut::Memory(limit).to_string())) {
+    if matches!(judgement.ended_by, Some(Cut::Memory(_))) {
         let advice = match skip_liveness(case) {
             _ if judgement.comparison.favours_fingerprints => {
                 "--fingerprint 64 keeps only their fingerprints, which need far less".to_owned()
@@ -227,12 +227,10 @@ fn refusal(row: &ModelEntry, why: &str, skip: Option<String>, supports: fn(&Case
     let refusal = match bounds.as_slice() {
         [] if row.bounds.len() == 1 => format!("{why}; leave the option out"),
         [] => format!("{why}; leave the option out: no bound supports it"),
-        bounds => {
-            format!(
-                "{why}; leave the option out, or choose a bound that supports it\n  available: {}",
-                bounds.join(", ")
-            )
-        }
+        bounds => format!(
+            "{why}; leave the option out, or choose a bound that supports it\n  available: {}",
+            bounds.join(", ")
+        ),
     };
     let remedy = skip.map(|options| format!("\n  to check only the other properties, add: {options}"));
     Failure::Usage(refusal + &remedy.unwrap_or_default())

@@ -6,7 +6,7 @@ use super::args::Conform;
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, cases, drivers, exit, gaps, guided, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, drivers, exit, gaps, guarded, guided, interrupt, services};
 use crate::report::format::link_option;
 use crate::report::format::{self, count, duration, plural};
 use crate::report::write_atomically;
@@ -17,7 +17,6 @@ use proofmark_conform::links::{Link, Links, Plan};
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
 use proofmark_conform::trace;
 use proofmark_input as input;
-use proofmark_input::excerpt::Wrong;
 use proofmark_registry::internal::{driver, has_trace_format};
 use proofmark_registry::{Case, InputError, Registry, SystemEntry};
 use std::path::Path;
@@ -46,10 +45,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     let has_others = !systems.is_empty() || !suites.is_empty();
     let drivers = drivers::Plan::of_conform(registry, args, has_others)?;
     if !has_others && drivers.entries.is_empty() {
-        let names: Vec<_> = registry.systems().iter().map(|system| system.name).chain(others).collect();
-        let there =
-            if names.is_empty() { "there are none".to_owned() } else { format!("available: {}", names.join(", ")) };
-        return Err(Failure::Usage(format!("name a system, or use --all\n  {there}")));
+        return Err(Failure::Usage(format!("name a system, or use --all\n  {}", available(registry))));
     }
     let mut links: Vec<Link> = args.link.clone();
     if links.contains(&Link::Interleavings) {
@@ -101,20 +97,26 @@ fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemEntry, Inpu
     match systems_of(registry, name).as_slice() {
         [system] => Ok(system),
         [] => {
-            let unknown = unknown.to_string();
-            let systems = unknown.split_once('\n').map_or("", |(_, systems)| systems);
+            let systems = available(registry);
             let advice = if has_trace_format(registry, name) {
                 format!("; `trace {name} FILE` checks a recorded trace against it")
             } else {
                 String::new()
             };
-            Err(InputError::new(format!("{name} is a model, and no code is linked to it{advice}\n{systems}")))
+            Err(InputError::new(format!("{name} is a model, and no code is linked to it{advice}\n  {systems}")))
         }
         several => {
             let names: Vec<_> = several.iter().map(|system| system.name).collect();
             Err(InputError::new(format!("{name} is the model of several systems; name one of {}", names.join(", "))))
         }
     }
+}
+
+/// Lists the names that `conform` takes.
+fn available(registry: &Registry) -> String {
+    let systems = registry.systems().iter().map(|system| system.name).chain(services::names(registry));
+    let names: Vec<_> = systems.chain(driver::all(registry).iter().map(|entry| entry.name)).collect();
+    if names.is_empty() { "there are none".to_owned() } else { format!("available: {}", names.join(", ")) }
 }
 
 /// Returns the systems that are linked to a model.
@@ -125,7 +127,7 @@ pub(super) fn systems_of<'a>(registry: &'a Registry, model: &str) -> Vec<&'a Sys
 /// Prints the name of a system's model, if it differs from the name of the system.
 fn show_model(session: &mut Session<'_>, system: &SystemEntry) {
     let model = system.links.model();
-    if model != system.name && !session.json() && !session.global.quiet {
+    if model != system.name && session.is_verbose() {
         session.out.line(format_args!("{:12}the code of {} with the model {model}", "comparing", system.name));
     }
 }
@@ -222,41 +224,35 @@ fn by_links(
     shown: Shown,
     accepted: &Accepted,
 ) -> Result<u8, Failure> {
+    let Planned { system, links, plan, .. } = planned;
     let mut code = exit::OK;
-    if planned.links.contains(&Link::Refinement) {
+    if links.contains(&Link::Refinement) {
         code = exit::worse(code, refinement::check(session, planned, shown, accepted)?);
     }
-    let of_runs: Vec<_> = planned
-        .links
-        .iter()
-        .copied()
-        .filter(|link| matches!(link, Link::TraceValidation | Link::ClientHistories))
-        .collect();
+    let mut of_runs = links.clone();
+    of_runs.retain(|link| matches!(link, Link::TraceValidation | Link::ClientHistories));
     if !of_runs.is_empty() && !interrupt::requested() {
-        let watcher = session.watcher(planned.system.name.to_owned());
         let simulate = if planned.is_guided { Links::simulate_guided } else { guided::simulate_both_ways };
-        let found = caught(planned.system, || simulate(&*planned.system.links, &planned.plan, &of_runs, &watcher))?;
-        drop(watcher);
+        let found =
+            session.watch(system.name, "running", |watcher| simulate(&*system.links, plan, &of_runs, watcher))??;
         for (mut found, kept) in found {
             excuse_coverage(planned.depth, &mut found);
             let run = if session.json() { Vec::new() } else { failed_run(session, planned, &found)? };
-            code = exit::worse(code, store_and_print(session, planned.system, (found, kept), shown, accepted)?);
+            code = exit::worse(code, store_and_print(session, system, (found, kept), shown, accepted)?);
             for line in run {
                 session.out.line(format_args!("{:12}{}", "", plain_lines(&line)));
             }
         }
     }
-    if planned.links.contains(&Link::ModelDrivenTests) && !interrupt::requested() {
-        let watcher = session.watcher(planned.system.name.to_owned());
-        let linkage = caught(planned.system, || planned.system.links.drive(&planned.plan, &watcher))?;
-        drop(watcher);
-        code = exit::worse(code, store_and_print(session, planned.system, linkage, shown, accepted)?);
+    if links.contains(&Link::ModelDrivenTests) && !interrupt::requested() {
+        let linkage = session.watch(system.name, "running", |watcher| system.links.drive(plan, watcher))??;
+        code = exit::worse(code, store_and_print(session, system, linkage, shown, accepted)?);
     }
-    if planned.links.contains(&Link::Interleavings)
+    if links.contains(&Link::Interleavings)
         && !interrupt::requested()
         && let Some(found) = cases::run(session, planned)?
     {
-        code = exit::worse(code, store_and_print(session, planned.system, (found, None), shown, accepted)?);
+        code = exit::worse(code, store_and_print(session, system, (found, None), shown, accepted)?);
     }
     Ok(code)
 }
@@ -290,10 +286,7 @@ fn excuse_coverage(depth: Depth, found: &mut Conformance) {
 
 /// Turns a panic in a user's code into an error that names the system.
 fn caught<T>(system: &SystemEntry, judge: impl FnOnce() -> Result<T, InputError>) -> Result<T, Failure> {
-    match panics::catch(judge) {
-        Ok(judged) => Ok(judged?),
-        Err(panicked) => Err(Failure::Internal(format!("while running {}: {panicked}", system.name))),
-    }
+    Ok(guarded(&format!("running {}", system.name), judge)??)
 }
 
 /// Stores the counterexample of a link, if it has one, and prints the link's result.
@@ -354,7 +347,7 @@ fn record_with_gaps(
         }
     }
     let code = code_of(found.verdict);
-    session.remember_conformance(found);
+    session.report.conformances.push(found);
     Ok(code)
 }
 
@@ -374,11 +367,12 @@ fn traces(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     session.refuse_unwritable()?;
     let mut code = exit::OK;
     for path in &args.trace {
-        let text = input::read(path).map_err(|error| Failure::Usage(error.to_string()))?;
+        let text = input::read(path)?;
         let system = proofmark_registry::trace::system_of(session.registry, &text).map_err(|wrong| {
             // Whoever names a model may believe that it judges the traces of other programs.
             let without = args.systems.iter().filter_map(|name| named(session.registry, name).err());
-            refuse(&wrong.with(without.map(|error| error.to_string().replace('\n', "\n  "))), path, &text)
+            let hints = without.map(|error| error.to_string().replace('\n', "\n  "));
+            wrong.with(hints).show(&path.display().to_string(), &text)
         })?;
         let selects_it = |name: &String| named(session.registry, name).is_ok_and(|named| named.name == system.name);
         if !args.systems.is_empty() && !args.systems.iter().any(selects_it) {
@@ -396,11 +390,6 @@ fn traces(session: &mut Session<'_>, args: &Conform) -> CommandResult {
     Ok(code)
 }
 
-/// An error in a file, with its line.
-pub(super) fn refuse(wrong: &Wrong, path: &Path, text: &str) -> Failure {
-    Failure::Usage(wrong.show(&path.display().to_string(), text).to_string())
-}
-
 /// Validates a trace and prints the result.
 pub(super) fn judge_trace(
     session: &mut Session<'_>,
@@ -410,10 +399,7 @@ pub(super) fn judge_trace(
     accepted: &Accepted,
 ) -> Result<u8, Failure> {
     let shown = path.display().to_string();
-    let found = match panics::catch(|| system.links.validate(&shown, text)) {
-        Ok(judged) => judged.map_err(|error| Failure::Usage(error.to_string()))?,
-        Err(panicked) => return Err(Failure::Internal(format!("while judging {shown}: {panicked}"))),
-    };
+    let found = guarded(&format!("judging {shown}"), || system.links.validate(&shown, text))??;
     let judged = system.check_gaps(link::of_trace(&found).as_slice(), accepted);
     record_with_gaps(session, found, judged, Shown::Each)
 }
@@ -434,7 +420,7 @@ fn record(session: &mut Session<'_>, planned: &[Planned<'_>], seed: u64, file: &
     refuse_to_replace(file)?;
     let text = caught(system, || system.links.record(plan, seed))?;
     write_atomically(file, text.as_bytes()).map_err(|error| Failure::Usage(format!("--record: {error}")))?;
-    if !session.json() && !session.global.quiet {
+    if session.is_verbose() {
         session.out.line(format_args!(
             "recorded    {} events of seed {seed}: {}",
             text.lines().count() - 2,

@@ -8,7 +8,7 @@ use super::conform::{Shown, code_of};
 use super::human::Extra;
 use super::session::{Session, warn_about_comparison};
 use super::watch::Watcher;
-use super::{CommandResult, Failure, exit, interrupt, panics};
+use super::{CommandResult, Failure, exit, guarded, interrupt};
 use proofmark_check::verdict::{self, Judgement};
 use proofmark_check::{Fingerprint, Identity, Options, Progress, Watch};
 use proofmark_conform::gaps::Accepted;
@@ -100,10 +100,10 @@ fn run(
     accepted: &Accepted,
 ) -> CommandResult {
     let name = entry.name;
-    let internal = |panic| Failure::Internal(format!("while running {name}: {panic}"));
+    let doing = format!("running {name}");
     let start = Instant::now();
-    let link = panics::catch(|| plan.link(entry, session.comparison, accepted)).map_err(internal)?;
-    let outcome = panics::catch(|| link.run(&StepWatcher(session.watcher(name.to_owned())))).map_err(internal)?;
+    let link = guarded(&doing, || plan.link(entry, session.comparison, accepted))?;
+    let outcome = guarded(&doing, || link.run(&StepWatcher(session.watcher(name.to_owned()))))?;
     let outcome = outcome.map_err(|error| Failure::Usage(format!("{name}: {error}")))?;
 
     let result = DriverResult::new(&link, &outcome, start.elapsed());
@@ -135,7 +135,7 @@ fn record_check(session: &mut Session<'_>, judgement: &Judgement) -> Result<(), 
     // The gaps of the model are among those of its driver.
     let (judgement, extra) = session.run_check(entry, &case, None, |_| Ok((judgement.clone(), Extra::default())))?;
 
-    if session.json() || session.global.quiet || judgement.verdict != verdict::Verdict::Ok {
+    if !session.is_verbose() || judgement.verdict != verdict::Verdict::Ok {
         return session.show(&judgement, &extra, None);
     }
     session.show_briefly(&judgement, 0, &case);

@@ -109,7 +109,7 @@ pub(super) fn run(session: &mut Session<'_>, args: &Faults) -> CommandResult {
     let registry: &Registry = session.registry;
     test.trace_model().map(|model| registry.find(model)).transpose()?;
 
-    let is_quiet = session.global.quiet || session.json();
+    let is_quiet = !session.is_verbose();
     let runner = Runner { test: &test, registry, accepted, is_quiet, most_memory: memory::safe_share() };
     let max_runs = args.runs.or(args.time.is_none().then_some(1));
     let is_single = max_runs == Some(1);

@@ -24,20 +24,18 @@ pub(super) fn judge(judgement: &mut Judgement, case: &Case, accepted: &Accepted)
     }
     let mut gaps = of_search(judgement, case);
     gaps.retain(|gap| !accepted.includes(gap));
-    let refusal = accepted.check(&gaps).err()?;
+    let Refusal { reason, advice, remedy, .. } = accepted.check(&gaps).err()?;
 
     for property in &mut judgement.properties {
-        let concerns_it = |gap: &Gap| gap.name().split_once(':').is_some_and(|(_, name)| name == property.name);
+        let concerns_it = |gap: &Gap| gap.name() == gap.kind().gap_of(&property.name, "").name();
         if gaps.iter().any(concerns_it) {
             property.verdict = PropertyVerdict::Unknown;
         }
     }
     // Every format shows this one clause, so it also has the option that accepts the gaps.
-    let (reason, rest) = refusal.text.split_once('\n').unwrap_or((&refusal.text, ""));
-    let (advice, acceptance) = rest.rsplit_once('\n').unwrap_or_default();
-    judgement.cut = Some(format!("{reason} ({})", acceptance.replacen("If", "if", 1).trim_end_matches('.')));
+    judgement.cut = Some(format!("{reason} (if this is intended, add `{remedy}`)"));
     judgement.verdict = Verdict::Incomplete;
-    Some(advice.to_owned())
+    Some(advice)
 }
 
 /// Leaves a counterexample undecided if it may pass only because an action was renamed, unless that is accepted.

@@ -1,13 +1,12 @@
 //! Combines the guided search with consecutive seeds, and compares the two for `mutants --guided`.
 
 use super::session::Session;
-use super::{CommandResult, Failure, exit, interrupt, panics};
+use super::{CommandResult, exit, interrupt};
 use crate::report::format::count;
 use proofmark_check::Watch;
 use proofmark_conform::links::{Link, LinkResult, Links, Plan, steps_to_kill};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_input::names::InputError;
-use proofmark_registry::SystemEntry;
 
 /// Checks the runs of a plan's seeds. If the system gains from guidance, a guided search by trace validation
 /// replaces the last quarter of the seeds.
@@ -63,7 +62,9 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult 
                 .into_iter()
                 .find(|&link| !mutant.evidence(link).is_empty());
             let Some(link) = killing else { continue };
-            let steps = measure(session, system, mutant.name, link)?;
+            let label = format!("{} with {} planted", system.name, mutant.name);
+            let steps = session
+                .watch(&label, "checking", |watcher| steps_to_kill(&*system.links, mutant.name, link, watcher))??;
             if interrupt::requested() {
                 return Ok(exit::stopped());
             }
@@ -84,15 +85,6 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String]) -> CommandResult 
         super::output::note("vacuous: no mutant must be killed by trace validation or client histories");
     }
     Ok(code)
-}
-
-fn measure(session: &Session<'_>, system: &SystemEntry, mutant: &str, link: Link) -> Result<[Option<u64>; 2], Failure> {
-    let label = format!("{} with {mutant} planted", system.name);
-    let watcher = session.watcher(label.clone());
-    match panics::catch(|| steps_to_kill(&*system.links, mutant, link, &watcher)) {
-        Ok(steps) => Ok(steps?),
-        Err(panicked) => Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
-    }
 }
 
 /// The number of seeds below which all runs are consecutive. A short guided search has nothing to build on.

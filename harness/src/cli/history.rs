@@ -102,9 +102,8 @@ pub(super) fn run(session: &mut Session<'_>, args: &History) -> CommandResult {
             Ok(checked) => checked,
             Err(error) => {
                 if session.json() {
-                    session.json_line(
-                        &json!({"file": name, "model": args.model.name(), "verdict": null, "error": error}),
-                    )?;
+                    let model = args.model.name();
+                    session.json_line(&json!({"file": name, "model": model, "verdict": null, "error": error}))?;
                 }
                 checked.push(CheckedHistory::refused(&name, &model, &error));
                 session.fail(&Failure::Usage(error));

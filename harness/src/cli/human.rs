@@ -4,7 +4,7 @@ use super::behaviour;
 use super::output::{BAD, DOUBT, FAINT, GOOD, Output, STRONG, plain, plain_lines};
 pub(super) use crate::report::format::partly_tested;
 use crate::report::format::{
-    bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
+    self, bytes, changes, count, duration, plural, probability, rate, reason_and_state, reservations,
 };
 use anstyle::Style;
 use proofmark_check::Undecided;
@@ -119,7 +119,7 @@ pub(super) fn brief(out: &mut Output, program: &str, judgement: &Judgement, widt
 /// Returns the line that names an expected failure and its counterexample, below a verdict.
 pub(super) fn expected_failure(property: &JudgedProperty) -> String {
     let kept = property.counterexample.as_ref();
-    let shown = kept.map_or_else(String::new, |kept| format!("  {FAINT}{}{FAINT:#}", kept.id));
+    let shown = kept.map_or_default(|kept| format!("  {FAINT}{}{FAINT:#}", kept.id));
     format!("{:12}{DOUBT}fails, as expected{DOUBT:#}: {}{shown}", "", plain(&property.name))
 }
 
@@ -145,9 +145,7 @@ pub(super) fn quiet(out: &mut Output, judgement: &Judgement, extra: &Extra) {
 
 /// Returns the model, its bound and its planted bug.
 pub(crate) fn title(judgement: &Judgement) -> String {
-    let Judgement { model, bound, mutant, .. } = judgement;
-    let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
-    format!("{model} at {bound}{planted}")
+    format::title(&judgement.model, &judgement.bound, judgement.mutant.as_deref())
 }
 
 fn constants(judgement: &Judgement) -> String {
@@ -168,7 +166,7 @@ pub(super) fn figures(judgement: &Judgement) -> String {
         "{} {what}, {} generated, {}{}, {}",
         count(*distinct),
         count(*generated),
-        judgement.known_depth().map_or_else(String::new, |depth| format!("depth {}, ", count(depth))),
+        judgement.known_depth().map_or_default(|depth| format!("depth {}, ", count(depth))),
         duration(*seconds),
         bytes(*peak_memory_bytes)
     );
@@ -203,7 +201,7 @@ fn coverage(out: &mut Output, judgement: &Judgement) {
     });
     let width = judgement.actions.iter().map(|action| action.name.len()).max().unwrap_or(0);
     for action in &judgement.actions {
-        let new = action.distinct.map_or_else(String::new, |new| format!("  {:>12}", count(new)));
+        let new = action.distinct.map_or_default(|new| format!("  {:>12}", count(new)));
         out.line(format_args!("    {:width$}  {:>12}{new}", action.name, count(action.generated)));
     }
 }
@@ -242,9 +240,7 @@ fn failure(
     if let Some(earlier) = same_as {
         out.line(format_args!("    see the steps of {}", plain(earlier)));
     } else {
-        for line in behaviour::lines(&kept.behaviour.steps, kept.behaviour.back_to) {
-            out.line(format_args!("    {line}"));
-        }
+        behaviour::show(out, 4, &kept.behaviour.steps, kept.behaviour.back_to);
     }
     if let Some((_, Some(state))) = explanation {
         out.line(format_args!("  {FAINT}state of the specification:{FAINT:#} {}", plain_lines(state)));
@@ -259,9 +255,7 @@ fn failure(
 fn undecided(out: &mut Output, Undecided { property, steps, .. }: &Undecided) {
     out.line("");
     out.line(format_args!("  {DOUBT}{}{DOUBT:#} is out of reach after these steps:", plain(property)));
-    for line in behaviour::lines(steps, None) {
-        out.line(format_args!("    {line}"));
-    }
+    behaviour::show(out, 4, steps, None);
     out.line(format_args!("  {BOUNDARY_ADVICE}"));
 }
 
@@ -284,13 +278,10 @@ pub(super) fn verdict(judgement: &Judgement) -> String {
 fn holds(judgement: &Judgement) -> String {
     let held = named(judgement, PropertyVerdict::Holds).count();
     let failed = named(judgement, PropertyVerdict::Expected).count();
+    let held = plural(held, "property holds", "properties hold");
     match failed {
-        0 => format!("{} within the bound", plural(held, "property holds", "properties hold")),
-        _ => format!(
-            "{}, {} as expected",
-            plural(held, "property holds", "properties hold"),
-            plural(failed, "fails", "fail")
-        ),
+        0 => format!("{held} within the bound"),
+        _ => format!("{held}, {} as expected", plural(failed, "fails", "fail")),
     }
 }
 
@@ -313,12 +304,12 @@ fn verdict_of(property: &JudgedProperty) -> (Style, &'static str) {
 }
 
 fn style_of(verdict: Verdict) -> (Style, &'static str) {
-    match verdict {
-        Verdict::Ok => (GOOD, "ok"),
-        Verdict::Vacuous => (DOUBT, "vacuous"),
-        Verdict::Incomplete => (DOUBT, "incomplete"),
-        Verdict::Violated => (BAD, "violated"),
-    }
+    let style = match verdict {
+        Verdict::Ok => GOOD,
+        Verdict::Vacuous | Verdict::Incomplete => DOUBT,
+        Verdict::Violated => BAD,
+    };
+    (style, format::verdict(verdict))
 }
 
 /// The least probability of a collision that a reader hears of.

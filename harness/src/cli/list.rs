@@ -64,7 +64,7 @@ pub(super) fn run(session: &mut Session<'_>, names: &[String], all: bool) -> Com
             brief(session, &format!("{} (service)", service.name), service.about, width);
         }
     }
-    if !in_full && !session.json() && !session.global.quiet {
+    if !in_full && session.is_verbose() {
         let program = session.program.clone();
         session.out.line("");
         session.out.line(format_args!("{program} list NAME shows constants, actions, variables, bounds and mutants"));
@@ -225,7 +225,7 @@ fn cases_of(session: &mut Session<'_>, system: &SystemEntry) {
             }
             Explorer::Shuttle { schedules } => format!("{} random interleavings", count(schedules)),
         };
-        let recorded = case.recorded.map_or_else(String::new, |recorded| format!(", recorded: {}", count(recorded)));
+        let recorded = case.recorded.map_or_default(|recorded| format!(", recorded: {}", count(recorded)));
         let deep = if case.profile == Profile::Deep { ", run with --profile deep" } else { "" };
         let threads = plural(case.threads, "thread", "threads");
         session.out.line(format_args!("    {:width$}  {}", case.name, case.about));

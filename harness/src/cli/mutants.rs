@@ -4,7 +4,7 @@ use super::args::defaults;
 use super::depth::Depth;
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, note};
 use super::session::Session;
-use super::{CommandResult, Failure, cases, exit, interrupt, panics, services};
+use super::{CommandResult, Failure, cases, exit, interrupt, services};
 use crate::report::format::{count, duration, mutant as word, plural};
 use proofmark_check::Options;
 use proofmark_conform::links::{GuardMutation, Link};
@@ -14,7 +14,7 @@ use proofmark_registry::mutants::{self, MutantResult, MutantVerdict};
 use proofmark_registry::service::Suite;
 use proofmark_registry::{Case, InputError, ModelEntry, MutantEntry, Registry, SystemEntry};
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
+use std::fmt::{Display, Write as _};
 
 pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> CommandResult {
     session.refuse_outputs("mutants")?;
@@ -30,7 +30,7 @@ pub(super) fn run(session: &mut Session<'_>, targets: &[String]) -> CommandResul
     if plan.planted() == 0 {
         note("vacuous: there is no mutant to plant");
     } else if !session.json() {
-        let (killed, tried) = (killed(session.mutants()), tried(session.mutants()).min(plan.planted()));
+        let (killed, tried) = (killed(&session.report.mutants), tried(&session.report.mutants).min(plan.planted()));
         let of = match plan.planted() - tried {
             0 => plural(tried, "mutant", "mutants"),
             missing => format!("{}; {missing} not planted", plural(tried, "mutant", "mutants")),
@@ -219,33 +219,20 @@ fn plant_in_code(
         results.push(result);
     }
     let label = format!("{} with {} planted", system.name, mutant.name);
-    let watcher = session.watcher(label.clone());
     let (repetitions, shrink) = (effort.repetitions(), effort == Effort::Measure);
-    let judged = panics::catch(|| mutants::judge_by_some_links(&links, system, mutant, repetitions, shrink, &watcher));
-    drop(watcher);
+    let judged = session.watch(&label, "checking", |watcher| {
+        mutants::judge_by_some_links(&links, system, mutant, repetitions, shrink, watcher)
+    });
     let Some(of_runs) = outcome(&label, judged)? else { return Ok(None) };
     results.extend(of_runs);
     if links.contains(&Link::Interleavings) {
-        let Some(result) = by_cases(session, system, mutant, &label)? else { return Ok(None) };
+        let runner = cases::runner()?;
+        let judged =
+            session.watch(&label, "checking", |watcher| mutants::judge_by_cases(system, mutant, &runner, watcher))?;
+        let Some(result) = judged.map_err(Failure::Internal)? else { return Ok(None) };
         results.push(result);
     }
     Ok(Some(results))
-}
-
-/// Runs the cases of a system's concurrent code on a mutant.
-fn by_cases(
-    session: &Session<'_>,
-    system: &SystemEntry,
-    mutant: &MutantEntry,
-    label: &str,
-) -> Result<Option<MutantResult>, Failure> {
-    let runner = cases::runner()?;
-    let watcher = session.watcher(label.to_owned());
-    match panics::catch(|| mutants::judge_by_cases(system, mutant, &runner, &watcher)) {
-        Ok(Ok(result)) => Ok(result),
-        Ok(Err(failed)) => Err(Failure::Internal(failed)),
-        Err(panicked) => Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
-    }
 }
 
 /// Plants the mutants of models, each judged by the model's own check.
@@ -274,7 +261,7 @@ fn plant_in_models(session: &mut Session<'_>, plan: &Plan<'_>, options: &Options
             }
             show(session, &result, widths);
         }
-        session.remember(result);
+        session.report.mutants.push(result);
     }
     Ok(code)
 }
@@ -291,9 +278,8 @@ fn planted(
         return Ok(None);
     }
     let label = format!("{} with {} planted", row.name, mutant.name);
-    let watcher = session.watcher(label.clone());
-    let judged = panics::catch(|| mutants::judge(row, mutant, case, options, &watcher));
-    outcome(&label, judged.map(|judged| judged.map_err(InputError::new)))
+    let judged = session.watch(&label, "checking", |watcher| mutants::judge(row, mutant, case, options, watcher));
+    outcome(&label, judged)
 }
 
 /// Stores the counterexample of a mutant that has failed in another way than it names, for the report.
@@ -303,9 +289,8 @@ fn keep_wrong_evidence(session: &mut Session<'_>, case: &Case, result: &MutantRe
     }
 
     let label = format!("{} with {} planted", result.target, result.mutant);
-    let watcher = session.watcher(label.clone());
-    let found = panics::catch(|| counterexample(session.registry, case, result, options, &watcher));
-    drop(watcher);
+    let found =
+        session.watch(&label, "checking", |watcher| counterexample(session.registry, case, result, options, watcher));
     if let Some(Some((id, saved))) = session.attempt(outcome(&label, found)) {
         session.keep_one(&id, &saved);
         session.report.files.add_mutant(result, id);
@@ -337,10 +322,9 @@ fn plant_in_guards(
         for (place, &guard) in guards.iter().enumerate() {
             let label = format!("{} with {guard} of its model {wrong:?}", system.name);
             let noticed = own.iter().any(|mutant| mutant.name == format!("drop-{guard}"));
-            let watcher = session.watcher(label.clone());
-            let guard = (place, guard);
-            let judged = panics::catch(|| mutants::judge_guard(links, system, guard, wrong, noticed, &watcher));
-            drop(watcher);
+            let judged = session.watch(&label, "checking", |watcher| {
+                mutants::judge_guard(links, system, (place, guard), wrong, noticed, watcher)
+            });
             let Some(results) = outcome(&label, judged)? else { return Ok(code) };
             code = exit::worse(code, row_of(session, shown, width, &results)?);
         }
@@ -348,23 +332,18 @@ fn plant_in_guards(
     Ok(code)
 }
 
-fn outcome<T>(label: &str, judged: Result<Result<Option<T>, InputError>, String>) -> Result<Option<T>, Failure> {
-    match judged {
-        Ok(Ok(result)) => Ok(result.filter(|_| !interrupt::requested())),
-        Ok(Err(refused)) => Err(Failure::Usage(format!("{label}: {refused}"))),
-        Err(panicked) => Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
-    }
+/// Returns the result of a mutant; `None` if the run was stopped meanwhile.
+fn outcome<T>(label: &str, judged: Result<Result<Option<T>, impl Display>, Failure>) -> Result<Option<T>, Failure> {
+    let result = judged?.map_err(|refused| Failure::Usage(format!("{label}: {refused}")))?;
+    Ok(result.filter(|_| !interrupt::requested()))
 }
 
 fn heading(session: &mut Session<'_>, shown: Shown, title: &str, width: usize, columns: &[&str]) {
-    if shown == Shown::Each && !session.json() && !session.global.quiet {
-        let columns = columns.iter().fold(String::new(), |mut line, name| {
-            let _ = write!(line, "  {name:CELL$}");
-            line
-        });
+    if shown == Shown::Each && session.is_verbose() {
+        let columns: Vec<_> = columns.iter().map(|name| format!("{name:CELL$}")).collect();
         session.out.line("");
         session.out.line(format_args!("{STRONG}{title}{STRONG:#}"));
-        session.out.line(format!("  {:width$}{columns}", "").trim_end().to_owned());
+        session.out.line(format!("  {:width$}  {}", "", columns.join("  ")).trim_end().to_owned());
     }
 }
 
@@ -384,9 +363,7 @@ fn row_of(session: &mut Session<'_>, shown: Shown, width: usize, results: &[Muta
         session.out.line(line.trim_end());
     }
     let code = results.iter().map(code_of).reduce(exit::worse).unwrap_or(exit::OK);
-    for result in results {
-        session.remember(result.clone());
-    }
+    session.report.mutants.extend_from_slice(results);
     Ok(code)
 }
 
@@ -407,7 +384,7 @@ fn cell(result: &MutantResult) -> (anstyle::Style, String) {
         (None, None) => String::new(),
     };
     // This counts runs, and must not look like a value for `--seed`.
-    let seeds = median(&result.seeds).map_or_else(String::new, |median| format!(", run {median}"));
+    let seeds = median(&result.seeds).map_or_default(|median| format!(", run {median}"));
     let time = duration(result.seconds);
     match (result.verdict, result.foreseen) {
         (MutantVerdict::Killed, true) => (GOOD, format!("{field}{length}{time}{seeds}")),

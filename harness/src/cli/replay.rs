@@ -4,7 +4,7 @@ mod unchecked;
 
 use super::output::{BAD, DOUBT, FAINT, GOOD, STRONG, plain, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, behaviour, conform, drivers, exit, gaps, panics, trace};
+use super::{CommandResult, Failure, behaviour, conform, drivers, exit, gaps, guarded, trace};
 use crate::report::file_in_report;
 use crate::report::format;
 use anstyle::Style;
@@ -27,7 +27,7 @@ pub(super) fn run(session: &mut Session<'_>, named: &OsStr, accepted: &Accepted)
     session.refuse_outputs("replay")?;
     let path = find(session, named)?;
     // Once and for all: a pipe has its text only once.
-    let text = input::read(&path).map_err(|error| Failure::Usage(error.to_string()))?;
+    let text = input::read(&path)?;
     match Kind::of(&text) {
         Kind::Trace => recorded(session, &path, &text, accepted),
         // A log may start with lines that are not JSON.
@@ -62,8 +62,7 @@ fn kept(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accepted)
         gaps::judge_counterexample(&mut recheck.status, path, accepted);
         recheck
     };
-    let replayed =
-        panics::catch(replay).map_err(|reason| Failure::Internal(format!("while replaying {shown}: {reason}")))?;
+    let replayed = guarded(&format!("replaying {shown}"), replay)?;
     let code = match &replayed.status {
         // Of code, a step that is none of the model's is a divergence.
         Status::Fails(_) if saved.kind == "refinement" && is_code(session, &saved.model) => exit::DIVERGED,
@@ -98,10 +97,10 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accep
     if let Some(case) = case_of(session.registry, text)? {
         return trace::replay(session, &case, path, text, accepted);
     }
-    let system = system_of(session.registry, text).map_err(|wrong| conform::refuse(&wrong, path, text))?;
-    if !session.json() && !session.global.quiet {
+    let system = system_of(session.registry, text).map_err(|wrong| wrong.show(&path.display().to_string(), text))?;
+    if session.is_verbose() {
         let shown = path.display().to_string();
-        let message = system.links.tell(&shown, text).map_err(|error| Failure::Usage(error.to_string()))?;
+        let message = system.links.tell(&shown, text)?;
         for (at, (event, fields)) in message.iter().enumerate() {
             session.out.line(format_args!("  {:>4}  {event}", at + 1));
             for field in fields {
@@ -116,9 +115,7 @@ fn recorded(session: &mut Session<'_>, path: &Path, text: &str, accepted: &Accep
 /// Steps a script and judges whether all is as it says.
 fn scripted(session: &mut Session<'_>, path: &Path, text: &str) -> CommandResult {
     let shown = path.display().to_string();
-    let stepped = panics::catch(|| replay::run_text(session.registry, &shown, text))
-        .map_err(|reason| Failure::Internal(format!("while stepping {shown}: {reason}")))?;
-    let stepped = stepped.map_err(|error| Failure::Usage(error.to_string()))?;
+    let stepped = guarded(&format!("stepping {shown}"), || replay::run_text(session.registry, &shown, text))??;
     let (case, played) = stepped.main_run();
     if session.json() {
         session.json_line(&script_object(case, &stepped))?;
@@ -142,11 +139,8 @@ fn show_script(session: &mut Session<'_>, case: &Case, stepped: &ReplayedScript)
     let (_, played) = stepped.main_run();
     let out = &mut session.out;
     if !session.global.quiet {
-        let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
-        out.line(format_args!("{STRONG}{model} at {}{planted}{STRONG:#}", bound.name));
-        for line in behaviour::lines(&played.steps, played.back_to) {
-            out.line(format_args!("  {line}"));
-        }
+        out.line(format_args!("{STRONG}{}{STRONG:#}", format::title(model, bound.name, mutant.as_deref())));
+        behaviour::show(out, 2, &played.steps, played.back_to);
         out.line("");
     }
     let message = stepped.planted.as_ref().map(|(_, played)| ("with the bug: ", played));
@@ -178,7 +172,7 @@ fn refusals(played: &ScriptOutcome) -> String {
 fn ending(played: &ScriptOutcome) -> (Style, String) {
     let at = played.steps.len().saturating_sub(1);
     let violated = |found: &Violation| {
-        let why = found.why.as_ref().map_or_else(String::new, |why| format!(": {}", plain_lines(why)));
+        let why = found.why.as_ref().map_or_default(|why| format!(": {}", plain_lines(why)));
         format!("{} ({}) is violated at step {}{why}", plain(&found.property), found.kind, found.step)
     };
     match &played.ending {
@@ -236,9 +230,9 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Cas
     let property = plain(&saved.property);
     let out = &mut session.out;
     if !session.global.quiet {
-        let planted = saved.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
+        let title = format::title(model, bound, saved.mutant.as_deref());
         let about = if property.is_empty() { String::new() } else { format!(": {property} ({kind})") };
-        out.line(format_args!("{STRONG}{model} at {bound}{planted}{STRONG:#}{about}"));
+        out.line(format_args!("{STRONG}{title}{STRONG:#}{about}"));
         let changed = changed_constants(case);
         if !changed.is_empty() {
             out.line(format_args!("the file's constants differ from the bound's: {}", changed.join(", ")));
@@ -248,15 +242,13 @@ fn show(session: &mut Session<'_>, saved: &Saved, replayed: &Recheck, case: &Cas
             Replay::Changed { step, .. } => (*step, None),
             _ => (saved.steps.len(), saved.back_to),
         };
-        for line in behaviour::lines(&saved.steps[..fits], back_to) {
-            out.line(format_args!("  {line}"));
-        }
+        behaviour::show(out, 2, &saved.steps[..fits], back_to);
         out.line("");
     }
     match (&replayed.status, &replayed.exact) {
         (Status::Fails(explanation), _) => {
             let why = explanation.as_deref().map(format::explanation);
-            let why = why.map_or_else(String::new, |why| format!(": {}", plain_lines(&why)));
+            let why = why.map_or_default(|why| format!(": {}", plain_lines(&why)));
             out.line(format_args!("{BAD}reproduced{BAD:#}: {property} is violated{why}"));
             if let Some(place) = case.stated(&saved.property, kind).filter(|_| !session.global.quiet) {
                 out.line(format_args!("{FAINT}stated in:{FAINT:#} {place}"));

@@ -4,7 +4,7 @@ use super::args::Conform;
 use super::conform::{Shown, code_of, record_link};
 use super::output::{FAINT, STRONG, note};
 use super::session::Session;
-use super::{CommandResult, Failure, exit, interrupt, list, mutants, panics};
+use super::{CommandResult, Failure, exit, interrupt, list, mutants};
 use crate::report::format::{self, link_option};
 use proofmark_conform::links::Link;
 use proofmark_registry::service::{Plan, ServiceEntry, Suite, Watch, judge_mutant};
@@ -96,7 +96,7 @@ pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> CommandResu
     let (mut code, rows) = (exit::OK, suite.mutants());
     let evidence = rows.iter().flat_map(|row| &row.expected).map(|(_, evidence)| "by ".len() + evidence.len());
     let widths = (rows.iter().map(|row| row.name.len()).max().unwrap_or(0), evidence.max().unwrap_or(0));
-    if !session.json() && !session.global.quiet {
+    if session.is_verbose() {
         session.out.line(format_args!("\n{STRONG}mutants of {}{STRONG:#}", suite.name()));
     }
     for row in &rows {
@@ -112,7 +112,7 @@ pub(super) fn plant(session: &mut Session<'_>, suite: &dyn Suite) -> CommandResu
             } else if !session.global.quiet || !result.foreseen {
                 mutants::show(session, &result, widths);
             }
-            session.remember(result);
+            session.report.mutants.push(result);
         }
     }
     Ok(code)
@@ -124,10 +124,8 @@ fn attempt<T>(
     label: &str,
     run: impl FnOnce(&dyn Watch) -> Result<Vec<T>, String>,
 ) -> Vec<T> {
-    let watcher = session.watcher(label.to_owned());
-    let results = panics::catch(|| run(&watcher)).flatten();
-    drop(watcher);
-    let results = results.map_err(|error| Failure::Internal(format!("while running {label}: {error}")));
+    let failed = |error| Failure::Internal(format!("while running {label}: {error}"));
+    let results = session.watch(label, "running", |watcher| run(watcher).map_err(failed)).flatten();
     session.attempt(results).unwrap_or_default()
 }
 

@@ -6,15 +6,13 @@ use super::args::{Comparison, Format, GlobalArgs};
 use super::human::Extra;
 use super::output::{BAD, DOUBT, Output, note, plain};
 use super::watch::Watcher;
-use super::{Failure, exit, gaps, human, interrupt, panics, report_failure};
+use super::{Failure, exit, gaps, guarded, human, interrupt, panics, report_failure};
 use crate::report::{Checked, Report, WriteError, format};
 use proofmark_check::verdict::{Judgement, Verdict};
 use proofmark_check::{Compared, Options};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::interleave::CaseResult;
-use proofmark_conform::outcome::Conformance;
 use proofmark_explore::view::RunView;
-use proofmark_registry::mutants::MutantResult;
 use proofmark_registry::store::{self, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use proofmark_vocabulary::Counts;
@@ -94,8 +92,19 @@ impl<'a> Session<'a> {
         self.global.format == Format::Json
     }
 
+    /// Returns whether the output is text with all details.
+    pub(super) fn is_verbose(&self) -> bool {
+        !self.json() && !self.global.quiet
+    }
+
     pub(super) fn seconds(&self) -> f64 {
         self.clock.elapsed().as_secs_f64()
+    }
+
+    /// Calls a user's code like [`guarded`], and shows its progress under a label meanwhile.
+    pub(super) fn watch<T>(&self, label: &str, doing: &str, call: impl FnOnce(&Watcher) -> T) -> Result<T, Failure> {
+        let watcher = self.watcher(label.to_owned());
+        guarded(&format!("{doing} {label}"), || call(&watcher))
     }
 
     /// Someone to watch a search of that name.
@@ -150,13 +159,8 @@ impl<'a> Session<'a> {
     ) -> Result<(Judgement, Extra), Failure> {
         let label = format!("{} at {}", case.model, case.bound.name);
         let watcher = Watcher::new(label.clone(), self.global.quiet, Some(case.bound.expected));
-        let checked = panics::catch(|| check(&watcher));
-        drop(watcher);
-        let (mut judgement, mut extra) = match checked {
-            Ok(Ok(checked)) => checked,
-            Ok(Err(refused)) => return Err(Failure::Usage(format!("{label}: {refused}"))),
-            Err(panicked) => return Err(Failure::Internal(format!("while checking {label}: {panicked}"))),
-        };
+        let checked = guarded(&format!("checking {label}"), move || check(&watcher))?;
+        let (mut judgement, mut extra) = checked.map_err(|refused| Failure::Usage(format!("{label}: {refused}")))?;
         if let Some(accepted) = accepted {
             extra.remarks.extend(gaps::judge(&mut judgement, case, accepted));
         }
@@ -214,17 +218,16 @@ impl<'a> Session<'a> {
     /// Keeps a counterexample. A directory in which nothing can be kept costs the replay and not the verdict.
     pub(super) fn keep_one(&mut self, id: &str, saved: &store::Saved) {
         self.failures.insert(id.to_owned(), saved.clone());
-        let written = self.store.keep_one(id, saved);
-        self.tell_if_not_kept(written);
+        if let Err(error) = self.store.keep_one(id, saved)
+            && !std::mem::replace(&mut self.warned_not_stored, true)
+        {
+            note(format_args!("warning: counterexamples cannot be stored, so `replay` will not find them: {error}"));
+        }
         if let Some(directory) = &self.global.itf
             && let Err(error) = store::write_itf(directory, id, saved)
         {
             self.lose(&error);
         }
-    }
-
-    pub(super) fn remember_conformance(&mut self, found: Conformance) {
-        self.report.conformances.push(found);
     }
 
     /// Returns whether a number of states or interleavings differs from the recorded one.
@@ -238,14 +241,6 @@ impl<'a> Session<'a> {
         let flag = self.comparison.flag().map_or_default(|flag| format!(" {flag}"));
         let again = format!("{} {}{flag}", self.program, human::again(case));
         human::brief(&mut self.out, &self.program, judgement, width, &again);
-    }
-
-    pub(super) fn conformances(&self) -> &[Conformance] {
-        &self.report.conformances
-    }
-
-    pub(super) fn remember(&mut self, mutant: MutantResult) {
-        self.report.mutants.push(mutant);
     }
 
     /// Reports the work that was skipped because the user or the time limit stopped the run.
@@ -289,14 +284,6 @@ impl<'a> Session<'a> {
         exit::worse(code, self.failed)
     }
 
-    pub(super) fn checks(&self) -> &[Checked] {
-        &self.report.checks
-    }
-
-    pub(super) fn mutants(&self) -> &[MutantResult] {
-        &self.report.mutants
-    }
-
     /// Prints a judgement in full, and a hint if a mutant survived it.
     pub(super) fn show(&mut self, judgement: &Judgement, extra: &Extra, survival: Option<&str>) -> Result<(), Failure> {
         #[derive(serde::Serialize)]
@@ -327,15 +314,6 @@ impl<'a> Session<'a> {
             self.out.line(format_args!("  {DOUBT}{survival}{DOUBT:#}"));
         }
         Ok(())
-    }
-
-    fn tell_if_not_kept(&mut self, written: Result<(), WriteError>) {
-        if let Err(error) = written
-            && !self.warned_not_stored
-        {
-            self.warned_not_stored = true;
-            note(format_args!("warning: counterexamples cannot be stored, so `replay` will not find them: {error}"));
-        }
     }
 
     /// An output that was asked for could not be written: the run fails, whatever it found.

@@ -4,10 +4,11 @@ use super::args::GlobalArgs;
 use super::output::{DOUBT, FAINT, Output, STRONG, plain};
 use super::session::Session;
 use super::{CommandResult, Failure, exit, interrupt};
+use crate::report::format::title;
 use crate::report::size::{Explanation, Table, page};
 use crate::report::write_atomically;
 use proofmark_check::size::{self, Size};
-use proofmark_check::{Cut, Options, panics};
+use proofmark_check::{Cut, Options};
 use proofmark_registry::Case;
 use std::time::Duration;
 
@@ -22,12 +23,9 @@ pub(super) fn run(session: &mut Session<'_>, cases: &[&Case], mut options: Optio
     }
     let mut explanations = Vec::new();
     for case in cases.iter().take_while(|_| !interrupt::requested()) {
-        let planted = case.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
-        let title = format!("{} at {}{planted}", case.model, case.bound.name);
-        let watcher = session.watcher(title.clone());
-        let size = panics::catch(|| size::explain(&case.subject.model(), &options, &watcher));
-        drop(watcher);
-        let size = size.map_err(|panicked| Failure::Internal(format!("while analysing {title}: {panicked}")));
+        let title = title(case.model, case.bound.name, case.mutant.as_deref());
+        let size =
+            session.watch(&title, "analysing", |watcher| size::explain(&case.subject.model(), &options, watcher));
         let Some(size) = session.attempt(size) else { continue };
         let mut explanation = Explanation::new(title, &size);
         explanation.scope.extend(options.symmetry.then(|| "symmetric states count as one".to_owned()));
@@ -51,10 +49,8 @@ pub(super) fn run(session: &mut Session<'_>, cases: &[&Case], mut options: Optio
 }
 
 /// Returns the hint for a search that has ended at a limit of states, time or memory.
-pub(super) fn hint(cut: Option<&str>, options: &Options) -> Option<String> {
-    let Options { max_states, timeout, memory, .. } = *options;
-    let limits = [max_states.map(Cut::States), timeout.map(Cut::Timeout), memory.map(Cut::Memory)];
-    let is_at_limit = limits.into_iter().flatten().any(|limit| cut == Some(&limit.to_string()));
+pub(super) fn hint(ended_by: Option<&Cut>) -> Option<String> {
+    let is_at_limit = matches!(ended_by, Some(Cut::States(_) | Cut::Timeout(_) | Cut::Memory(_)));
     is_at_limit.then(|| "--explain-size shows which variables and actions make the model large".to_owned())
 }
 

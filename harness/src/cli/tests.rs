@@ -14,36 +14,18 @@ use proofmark_vocabulary::{Model, Plain, Property};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Counts to three, and optionally panics there.
-struct Counter {
-    breaks: bool,
+/// Returns a model that counts to three.
+fn counter() -> Chain {
+    Chain::new(vec![0], 3, || vec![Property::always("small", |_, count| *count < 4)])
 }
 
-impl Model for Counter {
-    type State = u8;
-    type Action = ();
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u8, actions: &mut Vec<()>) {
-        actions.push(());
-    }
-
-    fn next_state(&self, count: &u8, (): ()) -> Option<u8> {
-        assert!(!self.breaks || *count < 3, "the counter broke");
-        (*count < 3).then_some(count + 1)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("small", |_, count| *count < 4)]
-    }
+/// Returns a model that counts to three, and panics there.
+fn breaking_counter() -> Chain {
+    Chain { breaks_at_end: true, ..counter() }
 }
 
 fn registry() -> Registry {
-    let registry = Registry::new().plain("counts", "to three", || Counter { breaks: false });
-    registry.plain("breaks", "at three", || Counter { breaks: true })
+    Registry::new().plain("counts", "to three", counter).plain("breaks", "at three", breaking_counter)
 }
 
 /// A chain from each initial state to `end`, with the given properties.
@@ -51,6 +33,13 @@ struct Chain {
     initial: Vec<u8>,
     end: u8,
     claims: fn() -> Vec<Property<Chain>>,
+    breaks_at_end: bool,
+}
+
+impl Chain {
+    fn new(initial: Vec<u8>, end: u8, claims: fn() -> Vec<Property<Chain>>) -> Self {
+        Self { initial, end, claims, breaks_at_end: false }
+    }
 }
 
 impl Model for Chain {
@@ -66,6 +55,7 @@ impl Model for Chain {
     }
 
     fn next_state(&self, count: &u8, (): ()) -> Option<u8> {
+        assert!(!self.breaks_at_end || *count < self.end, "the counter broke");
         (*count < self.end).then(|| count + 1)
     }
 
@@ -79,7 +69,7 @@ impl Model for Chain {
 }
 
 fn chain(initial: Vec<u8>, claims: fn() -> Vec<Property<Chain>>) -> Registry {
-    Registry::new().plain("chain", "", move || Chain { initial: initial.clone(), end: 9, claims })
+    Registry::new().plain("chain", "", move || Chain::new(initial.clone(), 9, claims))
 }
 
 /// The one judgement of a model, by each engine.
@@ -136,7 +126,7 @@ fn two_properties_of_one_name_are_refused() {
     let refused = twins.models()[0].case(None, &[], None).err().unwrap().to_string();
     assert_eq!(refused, "chain: two properties are named `x`; give one of them another name");
     let twins = || vec![Property::always("x", |_, _| true), Property::sometimes("x", |_, _| true)];
-    let model = Plain(Chain { initial: vec![0], end: 9, claims: twins });
+    let model = Plain(Chain::new(vec![0], 9, twins));
     let refused = check::check(&Arc::new(model), |_| true, &Options::default(), &()).unwrap_err();
     assert_eq!(refused, "two properties are named `x`; give one of them another name");
 }
@@ -151,6 +141,23 @@ fn no_name_ends_the_search_of_stateright() {
 fn ends(registry: impl Into<Arc<Registry>>, arguments: &[&str]) -> u8 {
     let arguments: Vec<_> = std::iter::once("toy").chain(arguments.iter().copied()).map(OsString::from).collect();
     run(&registry.into(), &Added::default(), &arguments)
+}
+
+/// The exit code of a command, and its reports. A report that was not written is empty.
+struct Reports {
+    code: u8,
+    junit: String,
+    page: String,
+}
+
+/// Runs a command with `--junit` and `--report`.
+fn reports(registry: impl Into<Arc<Registry>>, arguments: &[&str]) -> Reports {
+    let here = tempfile::tempdir().unwrap();
+    let [junit, page] = ["results.xml", "index.html"].map(|name| here.path().join(name));
+    let outputs = ["--quiet", "--report", here.path().to_str().unwrap(), "--junit", junit.to_str().unwrap()];
+    let code = ends(registry, &[arguments, &outputs].concat());
+    let [junit, page] = [junit, page].map(|file| std::fs::read_to_string(file).unwrap_or_default());
+    Reports { code, junit, page }
 }
 
 #[test]
@@ -186,9 +193,9 @@ fn a_model_that_panics_costs_no_other_its_verdict() {
         assert!(std::fs::read_to_string(page.join("index.html")).unwrap().contains(text));
     }
 
-    let first = Registry::new().plain("first", "", || Counter { breaks: true });
-    let silent = first.plain("silent", "", || Chain { initial: vec![0], end: 9, claims: || panic!("no claims") });
-    let last = Arc::new(silent.plain("last", "", || Counter { breaks: false }));
+    let first = Registry::new().plain("first", "", breaking_counter);
+    let silent = first.plain("silent", "", || Chain::new(vec![0], 9, || panic!("no claims")));
+    let last = Arc::new(silent.plain("last", "", counter));
     for command in [&args[..], &[&["verify"], &args[2..]].concat()] {
         assert_eq!(ends(Arc::clone(&last), command), exit::INTERNAL);
         let results = std::fs::read_to_string(&file).unwrap();
@@ -221,7 +228,7 @@ fn outputs_that_cannot_be_written_fail_the_run() {
 #[test]
 fn a_registry_that_makes_no_sense_is_refused() {
     assert_eq!(ends(Registry::new(), &["list"]), exit::USAGE);
-    assert_eq!(ends(registry().plain("counts", "", || Counter { breaks: false }), &["list"]), exit::USAGE);
+    assert_eq!(ends(registry().plain("counts", "", counter), &["list"]), exit::USAGE);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::gaps::report_refusal;
 use super::interrupt::ending_at_once;
 use super::output::{DOUBT, FAINT, note, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, panics};
+use super::{CommandResult, Failure, guarded};
 use crate::report::write_atomically;
 use proofmark_check::text::plural;
 use proofmark_conform::alignment::AlignmentVerdict;
@@ -32,9 +32,8 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
     let case = ending_at_once(|| case_for(&inputs, row, bound, &variant.set, mutant))?;
     let mut options = TraceOptions::new(asked.max_states as usize);
     options.assume_steps = !asked.no_assumed_steps;
-    let judged = ending_at_once(|| panics::catch(|| follow(registry, &case, &inputs, &options)));
-    let judged = judged.map_err(|said| Failure::Internal(format!("while following the trace: {said}")))?;
-    let mut followed = judged?;
+    let mut followed =
+        ending_at_once(|| guarded("following the trace", || follow(registry, &case, &inputs, &options)))??;
     let refusal = judge_gaps(&mut followed, &asked.gaps.accepted());
     let verdict = followed.found.verdict;
     let page = match &asked.page {
@@ -42,7 +41,7 @@ pub(super) fn run(session: &mut Session<'_>, asked: &Trace) -> CommandResult {
         None => None,
     };
     record(session, &followed, refusal.as_ref())?;
-    if !session.json() && !session.global.quiet {
+    if session.is_verbose() {
         for (at, event) in followed.before().iter().enumerate() {
             let label = if at == 0 { "before it:" } else { "" };
             session.out.line(format_args!("{:12}{FAINT}{label:10} {}{FAINT:#}", "", plain_lines(event)));
@@ -80,7 +79,7 @@ fn judge_gaps(followed: &mut TraceResult, accepted: &Accepted) -> Option<Refusal
     let refusal = accepted.check(&gaps::trace::of(followed)).err()?;
     followed.found.verdict = ConformVerdict::Incomplete;
     if let Some(beside) = &mut followed.beside {
-        beside.verdict = AlignmentVerdict::Undecided(None, refusal.text.lines().next().unwrap_or_default().to_owned());
+        beside.verdict = AlignmentVerdict::Undecided(None, refusal.reason.clone());
     }
     Some(refusal)
 }
@@ -120,7 +119,7 @@ fn record(session: &mut Session<'_>, followed: &TraceResult, refusal: Option<&Re
             session.report.add_reservation(clause);
         }
     }
-    session.remember_conformance(found.clone());
+    session.report.conformances.push(found.clone());
     Ok(())
 }
 
@@ -135,10 +134,10 @@ fn report_gaps(session: &mut Session<'_>, followed: TraceResult, refusal: Option
 /// Says how many lines were skipped. Output for programs has no place for it, so it then goes to standard error.
 fn report_skipped(session: &mut Session<'_>, skipped: Option<Skipped>) {
     let Some(skipped) = skipped.map(|skipped| plain_lines(&skipped.to_string())) else { return };
-    if session.json() || session.global.quiet {
-        note(format_args!("note: {skipped}"));
-    } else {
+    if session.is_verbose() {
         session.out.line(format_args!("{:12}{skipped}", ""));
+    } else {
+        note(format_args!("note: {skipped}"));
     }
     session.report.add_reservation(skipped);
 }
@@ -184,10 +183,11 @@ pub(super) fn replay(
 ) -> CommandResult {
     let registry: &Registry = session.registry;
     let name = path.display().to_string();
-    let judged = panics::catch(|| follow(registry, case, &[Input::text(&name, text)], &TraceOptions::new(MOST_STATES)));
-    let mut followed = judged.map_err(|said| Failure::Internal(format!("while following {name}: {said}")))??;
+    let inputs = [Input::text(&name, text)];
+    let options = TraceOptions::new(MOST_STATES);
+    let mut followed = guarded(&format!("following {name}"), || follow(registry, case, &inputs, &options))??;
     let refusal = judge_gaps(&mut followed, accepted);
-    if !session.json() && !session.global.quiet {
+    if session.is_verbose() {
         for event in followed.beside.iter().flat_map(|beside| &beside.events) {
             session.out.line(format_args!("  {}", plain_lines(&event.event)));
             for action in event.instances.iter().flat_map(|instance| &instance.actions) {

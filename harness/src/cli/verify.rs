@@ -10,7 +10,7 @@ use super::depth::Depth;
 use super::mutants::{Effort, Shown};
 use super::output::{BAD, DOUBT, GOOD, plain_lines};
 use super::session::Session;
-use super::{CommandResult, Failure, conform, drivers, exit, gaps, human, interrupt, mutants, panics};
+use super::{CommandResult, Failure, conform, drivers, exit, gaps, guarded, human, interrupt, mutants, panics};
 use proofmark_check::verdict::{Verdict, violation_code};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links::{Link, Plan};
@@ -196,9 +196,9 @@ fn check(
     let width =
         cases.iter().map(|(_, case)| case.model.len() + " at ".len() + case.bound.name.len()).max().unwrap_or(0);
     let (mut code, mut tried) = (exit::OK, 0);
-    let is_listed = !session.json() && !session.global.quiet;
+    let is_listed = session.is_verbose();
     for of_model in cases.chunk_by(|(one, _), (other, _)| one.name == other.name) {
-        let first = session.checks().len();
+        let first = session.report.checks.len();
         for (row, case) in of_model.iter().take_while(|_| !interrupt::requested()) {
             tried += 1;
             let checked = session.check(row, case, &defaults(), Some(accepted));
@@ -224,8 +224,7 @@ fn check(
 fn replay_corpus(session: &mut Session<'_>, files: &[PathBuf], accepted: &Accepted) -> CommandResult {
     let mut code = exit::OK;
     for file in files {
-        let judged = panics::catch(|| judge_pin(session, file, accepted))
-            .map_err(|panicked| Failure::Internal(format!("while replaying {}: {panicked}", file.display())));
+        let judged = guarded(&format!("replaying {}", file.display()), || judge_pin(session, file, accepted));
         let Some(Some((found, text))) = session.attempt(judged.flatten()) else { continue };
         code = exit::worse(code, found);
         let file = file.display();
@@ -265,7 +264,7 @@ fn judge_pin(session: &Session<'_>, file: &Path, accepted: &Accepted) -> Result<
     Ok(match judged {
         Pin::Judged(Status::Passes { reservation }) => reservation.map(|clause| (exit::OK, clause)),
         Pin::Judged(Status::Fails(why)) => {
-            let why = why.map_or_else(String::new, |why| format!(": {why}"));
+            let why = why.map_or_default(|why| format!(": {why}"));
             Some((violation_code(&saved.kind), format!("{} fails again{why}", saved.property)))
         }
         Pin::Judged(Status::Stale(why)) => Some((exit::VACUOUS, why)),

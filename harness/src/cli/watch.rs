@@ -94,7 +94,7 @@ impl Watcher {
             return None;
         }
         let rate = rate(progress.distinct.saturating_sub(last.distinct), since.as_secs_f64());
-        let queue = progress.queue.map_or_else(String::new, |queue| {
+        let queue = progress.queue.map_or_default(|queue| {
             let trend = match queue.cmp(&last.queue) {
                 std::cmp::Ordering::Greater => "growing",
                 std::cmp::Ordering::Equal => "steady",

@@ -17,14 +17,14 @@ pub struct Files {
 
 /// The result of one link for one mutant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct MutantKey {
+struct MutantKey {
     target: String,
     mutant: String,
     link: Link,
 }
 
 impl MutantKey {
-    pub(crate) fn of(result: &MutantResult) -> Self {
+    fn of(result: &MutantResult) -> Self {
         Self { target: result.target.clone(), mutant: result.mutant.clone(), link: result.link }
     }
 }
@@ -51,8 +51,8 @@ impl Files {
     }
 
     /// Returns the path of a mutant's counterexample, if it was written.
-    pub(crate) fn of_mutant(&self, key: &MutantKey) -> Option<String> {
-        self.of_id(self.of_mutants.get(key)?)
+    pub(crate) fn of_mutant(&self, result: &MutantResult) -> Option<String> {
+        self.of_id(self.of_mutants.get(&MutantKey::of(result))?)
     }
 }
 

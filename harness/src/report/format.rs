@@ -4,13 +4,12 @@ pub use proofmark_check::text::{
     all_of, bytes, capitalised, changes, count, duration, median, plural, probability, prose, rate,
 };
 pub use proofmark_engine::internal::explanation::{explanation, reason_and_state};
-pub use proofmark_engine::internal::verdict::boundary_reservation;
+pub use proofmark_engine::internal::verdict::{boundary_reservation, partly_tested};
 
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::interleave::{CaseResult, Explorer};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance};
-use proofmark_engine::internal::verdict as sentences;
 use proofmark_registry::mutants::MutantVerdict;
 
 /// Returns the verdict on a model at a bound.
@@ -28,9 +27,9 @@ pub fn reservations(judgement: &Judgement) -> Vec<String> {
     boundary_reservation(judgement).into_iter().chain(partly_tested(judgement)).collect()
 }
 
-/// Returns the reservations about single properties, without the one about the boundary, which a bound implies.
-pub fn partly_tested(judgement: &Judgement) -> Vec<String> {
-    sentences::partly_tested(judgement)
+/// Returns a model with its bound and its planted bug.
+pub fn title(model: &str, bound: &str, mutant: Option<&str>) -> String {
+    format!("{model} at {bound}{}", mutant.map_or_default(|mutant| format!(" with {mutant} planted")))
 }
 
 /// Returns the option of `conform` that selects a link, such as `--link trace-validation`.

@@ -5,8 +5,8 @@
 
 pub(crate) mod text;
 
-use super::view::{BehaviourView, LinkView, Mark, PageView, SystemView, expectation, outcome};
-use super::{Report, Run, WriteError, format};
+use super::view::{BehaviourView, LinkView, PageView, SystemView, expectation, outcome};
+use super::{Report, Run, Tone, WriteError, format};
 use proofmark_base::exit;
 use proofmark_check::verdict::{JudgedProperty, PropertyVerdict, violation_code};
 use proofmark_conform::outcome::ConformVerdict;
@@ -27,8 +27,8 @@ pub(crate) fn commands(mut findings: Vec<Finding<'_>>) -> String {
     findings.sort_by_key(|finding| finding.severity);
     let mut lines = String::new();
     for Finding { place, title, message, .. } in &findings {
-        let file = place.map_or_else(String::new, |(file, _)| format!("file={},", text::property(file)));
-        let line = place.and_then(|(_, line)| line).map_or_else(String::new, |line| format!("line={line},"));
+        let file = place.map_or_default(|(file, _)| format!("file={},", text::property(file)));
+        let line = place.and_then(|(_, line)| line).map_or_default(|line| format!("line={line},"));
         let message = shortened(message, LONGEST_MESSAGE, char::len_utf16);
         let _ = writeln!(lines, "::error {file}{line}title={}::{}", text::property(title), text::message(&message));
     }
@@ -87,15 +87,11 @@ impl Severity {
     }
 
     fn of_link(link: &LinkView) -> Self {
-        let is = |verdict| link.verdict == format::conformance(verdict);
-        if is(ConformVerdict::Violated) {
-            Self::Safety
-        } else if is(ConformVerdict::Diverged) {
-            Self::Divergence
-        } else if is(ConformVerdict::Incomplete) {
-            Self::Incomplete
-        } else {
-            Self::Vacuous
+        match link.verdict {
+            ConformVerdict::Violated => Self::Safety,
+            ConformVerdict::Diverged => Self::Divergence,
+            ConformVerdict::Incomplete => Self::Incomplete,
+            ConformVerdict::Vacuous | ConformVerdict::Ok => Self::Vacuous,
         }
     }
 
@@ -115,7 +111,7 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
         let violated = check.judgement.properties.iter().filter(|p| p.verdict == PropertyVerdict::Violated);
         for property in violated {
             let told = BehaviourView::new(report, check, property, "");
-            let told = told.map_or_else(String::new, |behaviour| behaviour.to_string());
+            let told = told.map_or_default(|behaviour| behaviour.to_string());
             let message = format!("{} ({}) is violated.\n{told}", property.name, property.kind);
             let severity = Severity::of_property(property);
             let place = property.stated.as_ref().map(|place| (&*place.file, place.line));
@@ -134,11 +130,11 @@ fn findings(report: &Report) -> Vec<Finding<'_>> {
     }
     for system in SystemView::all(report) {
         let place = report.drivers.get(&system.title).map(|driver| (&*driver.place.file, driver.place.line));
-        for link in system.links.iter().filter(|link| !is_good(&link.mark)) {
+        for link in system.links.iter().filter(|link| !link.mark.tone.is_good()) {
             let mut lines = vec![format!("{}.", format::capitalised(&link.findings.join("; ")))];
             lines.extend_from_slice(&link.reservations);
             lines.push(link.explanation());
-            add(Severity::of_link(link), place, format!("{}: {}", link.verdict, link.in_full), lines.join("\n"));
+            add(Severity::of_link(link), place, format!("{}: {}", link.mark.words, link.in_full), lines.join("\n"));
         }
     }
     if let Some(Finding { severity, place, title, message }) = Finding::of_run(&report.run) {
@@ -162,7 +158,7 @@ pub fn summary(report: &Report) -> String {
 fn summary_within(report: &Report, most: usize) -> String {
     let page = PageView::new(report);
     let Some(mut summary) = Summary::new(most, page.tone, &page.headline, &page.lead) else { return String::new() };
-    let remarks = page.remarks.iter().map(|remark| format!("- {} {}\n", symbol(remark.tone), markdown(&remark.words)));
+    let remarks = page.remarks.iter().map(|remark| format!("- {} {}\n", remark.tone.symbol(), markdown(&remark.words)));
     summary.list("", &remarks.collect::<Vec<_>>());
     summary.table_of_models(&page);
     summary.table_of_links(&page);
@@ -179,9 +175,9 @@ pub(crate) struct Summary {
 
 impl Summary {
     /// Starts a summary; `None` if there is no room for its headline.
-    pub(crate) fn new(most: usize, tone: &str, headline: &str, lead: &str) -> Option<Self> {
+    pub(crate) fn new(most: usize, tone: Tone, headline: &str, lead: &str) -> Option<Self> {
         let mut summary = Self { text: String::new(), most };
-        let headline = format!("## {} {}\n\n", symbol(tone), markdown(headline));
+        let headline = format!("## {} {}\n\n", tone.symbol(), markdown(headline));
         let lead = if lead.is_empty() { String::new() } else { format!("{}\n\n", markdown(lead)) };
         summary.push(&(headline + &lead)).then_some(summary)
     }
@@ -223,7 +219,7 @@ impl Summary {
         let rows = page.models.iter().flat_map(|model| &model.checks).map(|check| {
             let cells = [&check.title, &check.mark.words, &check.properties_in_words, &check.distinct, &check.seconds];
             let [title, verdict, properties, distinct, seconds] = cells.map(|cell| markdown(cell));
-            let symbol = symbol(check.mark.tone);
+            let symbol = check.mark.tone.symbol();
             format!("| {title} | {symbol} {verdict} | {properties} | {distinct} | {seconds} |\n")
         });
         let head = "| Model and bound | Verdict | Properties | Distinct states | Time |\n\
@@ -235,7 +231,7 @@ impl Summary {
         let rows = page.systems.iter().flat_map(|system| &system.links).map(|link| {
             let cells = [&link.in_full, &link.mark.words, &link.runs, &link.steps, &link.seconds];
             let [title, verdict, runs, steps, seconds] = cells.map(|cell| markdown(cell));
-            format!("| {title} | {} {verdict} | {runs} | {steps} | {seconds} |\n", symbol(link.mark.tone))
+            format!("| {title} | {} {verdict} | {runs} | {steps} | {seconds} |\n", link.mark.tone.symbol())
         });
         let head = "| System and link | Verdict | Checked | Steps of the code | Time |\n\
                     | --- | --- | ---: | ---: | ---: |\n";
@@ -247,7 +243,7 @@ impl Summary {
             let mark = outcome(mutant);
             let name = format!("{} of {}", mutant.mutant, mutant.target);
             let [name, verdict, details] = [&name, &mark.words, &expectation(mutant)].map(|cell| markdown(cell));
-            format!("| {name} | {} {verdict} | {details} |\n", symbol(mark.tone))
+            format!("| {name} | {} {verdict} | {details} |\n", mark.tone.symbol())
         });
         self.list("| Mutant | Verdict | Details |\n| --- | --- | --- |\n", &rows.collect::<Vec<_>>());
     }
@@ -302,20 +298,6 @@ pub(crate) fn append(path: &Path, within: impl FnOnce(usize) -> String) -> Resul
         return Ok(());
     }
     file.write_all((gap.to_owned() + &summary).as_bytes()).map_err(WriteError::at(path))
-}
-
-fn is_good(mark: &Mark) -> bool {
-    mark.tone == "good"
-}
-
-/// Returns the symbol of a tone. The words beside it say the same.
-pub(crate) fn symbol(tone: &str) -> &'static str {
-    match tone {
-        "good" => "✅",
-        "bad" => "❌",
-        "open" => "⏳",
-        _ => "⚠️",
-    }
 }
 
 /// Number of errors of a step that the runner keeps as annotations (`_maxCountPerIssueType` in its `ExecutionContext`).

@@ -2,7 +2,7 @@
 
 use crate::report::github::{self, Finding, Severity, Summary};
 use crate::report::junit::{self, Failure};
-use crate::report::{Run, WriteError, format};
+use crate::report::{Run, Tone, WriteError, format};
 use askama::Template;
 use proofmark_conform::history::{Anomaly, CheckResult, RecordedHistory, Validity};
 use quick_junit::{TestCase, TestSuite};
@@ -102,11 +102,11 @@ impl CheckedHistory {
         format::duration(self.seconds)
     }
 
-    fn tone(&self) -> &'static str {
+    fn tone(&self) -> Tone {
         match self.validity {
-            Validity::Valid => "good",
-            Validity::Violated => "bad",
-            Validity::Undecided => "open",
+            Validity::Valid => Tone::Good,
+            Validity::Violated => Tone::Bad,
+            Validity::Undecided => Tone::Open,
         }
     }
 }
@@ -164,7 +164,7 @@ impl HistoryReport {
             let rows = self.histories.iter().map(|history| {
                 let cells = [&history.file, &history.model, &history.explanation.join(" ")];
                 let [file, model, explanation] = cells.map(|cell| github::text::markdown(cell));
-                let (symbol, verdict) = (github::symbol(history.tone()), history.verdict());
+                let (symbol, verdict) = (history.tone().symbol(), history.verdict());
                 format!("| {file} | {model} | {symbol} {verdict} | {explanation} |\n")
             });
             let head = "| History | Model | Verdict | Explanation |\n| --- | --- | --- | --- |\n";
@@ -177,13 +177,13 @@ impl HistoryReport {
         self.histories.iter().filter(|history| history.verdict() == verdict).count()
     }
 
-    fn tone(&self) -> &'static str {
-        if self.count("violated") > 0 {
-            "bad"
+    fn tone(&self) -> Tone {
+        if self.histories.iter().any(|history| history.validity == Validity::Violated) {
+            Tone::Bad
         } else if self.histories.iter().any(CheckedHistory::has_failed) || self.run.undone.is_some() {
-            "open"
+            Tone::Open
         } else {
-            "good"
+            Tone::Good
         }
     }
 

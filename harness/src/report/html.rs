@@ -3,7 +3,7 @@
 //! The picture of a state is the exception: it embeds the exported page of a counterexample, whose script draws it.
 
 use super::view::{Mark, PageView, Part, Section, Summary, drawings};
-use super::{Report, WriteError, write_atomically};
+use super::{Report, Tone, WriteError, write_atomically};
 use askama::Template;
 use proofmark_vocabulary::{Message, Scene};
 use std::collections::BTreeMap;
@@ -60,7 +60,7 @@ fn render_results(report: &Report, view: PageView, subject: Option<&str>) -> Str
 /// Renders a page: the index if it has `rows`, or the page of a part if it has a `subject`.
 fn render(report: &Report, mut view: PageView, summary: Summary, rows: &[Part], subject: Option<&str>) -> String {
     // The table below the headline has these.
-    view.remarks.retain(|remark| remark.tone != "good");
+    view.remarks.retain(|remark| remark.tone != Tone::Good);
 
     let run = &report.run;
     let (systems, models) = rows.iter().partition(|part| part.system.is_some());
@@ -74,16 +74,16 @@ fn render(report: &Report, mut view: PageView, summary: Summary, rows: &[Part], 
         version: &run.version,
         started: &run.started,
         command: &run.command,
-        good: Mark { tone: "good", words: "ok, holds".into() },
-        bad: Mark { tone: "bad", words: "violated".into() },
-        open: Mark { tone: "open", words: "incomplete, unknown".into() },
-        void: Mark { tone: "void", words: "vacuous, unmet".into() },
-        expected: Mark { tone: "expected", words: "fails, as expected".into() },
-        conforms: Mark { tone: "good", words: "conforms".into() },
-        diverges: Mark { tone: "bad", words: "diverges".into() },
-        killed: Mark { tone: "good", words: "killed".into() },
-        missed: Mark { tone: "expected", words: "missed, as expected".into() },
-        unforeseen: Mark { tone: "bad", words: "survived, wrong evidence".into() },
+        good: Mark { tone: Tone::Good, words: "ok, holds".into() },
+        bad: Mark { tone: Tone::Bad, words: "violated".into() },
+        open: Mark { tone: Tone::Open, words: "incomplete, unknown".into() },
+        void: Mark { tone: Tone::Void, words: "vacuous, unmet".into() },
+        expected: Mark { tone: Tone::Expected, words: "fails, as expected".into() },
+        conforms: Mark { tone: Tone::Good, words: "conforms".into() },
+        diverges: Mark { tone: Tone::Bad, words: "diverges".into() },
+        killed: Mark { tone: Tone::Good, words: "killed".into() },
+        missed: Mark { tone: Tone::Expected, words: "missed, as expected".into() },
+        unforeseen: Mark { tone: Tone::Bad, words: "survived, wrong evidence".into() },
     };
     page.render().expect("every field of the page is text")
 }

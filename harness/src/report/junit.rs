@@ -107,11 +107,9 @@ fn suite(report: &Report, check: &Checked) -> TestSuite {
 
     suite.add_test_cases(judgement.properties.iter().map(|property| property_case(report, check, property)));
     if let Some(options) = report.selection() {
-        let mut status = TestCaseStatus::skipped();
-        status.set_message(printable(&format!("not checked because of {options}")));
-        status.set_description(printable(&check.purpose));
-        let mut case = TestCase::new("properties that were not selected", status);
-        case.set_classname(printable(&check.title()));
+        let reason = format!("not checked because of {options}");
+        let mut case = skipped_case(&check.title(), "properties that were not selected", &reason);
+        case.status.set_description(printable(&check.purpose));
         suite.add_test_case(case);
     }
     suite.add_test_case(search_case(check));
@@ -151,9 +149,9 @@ fn system_suite(report: &Report, system: &SystemView) -> TestSuite {
 }
 
 fn link_case(system: &SystemView, link: &LinkView) -> TestCase {
-    let failure = (link.mark.tone != "good").then(|| {
-        let message = format!("{}: {}", link.verdict, link.findings.join("; "));
-        Failure { kind: link.verdict, message, description: link.explanation() }
+    let failure = (!link.mark.tone.is_good()).then(|| {
+        let message = format!("{}: {}", link.mark.words, link.findings.join("; "));
+        Failure { kind: format::conformance(link.verdict), message, description: link.explanation() }
     });
     let mut case = case(&format!("links of {}", system.title), &link.id, failure);
     case.set_time(seconds(link.took));

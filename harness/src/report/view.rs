@@ -4,7 +4,6 @@ mod behaviour;
 mod code;
 mod diagram;
 mod divergence;
-mod files;
 mod index;
 mod matrix;
 mod summary;
@@ -16,10 +15,9 @@ pub(super) use index::Part;
 pub(super) use matrix::{expectation, outcome};
 pub(super) use summary::{Section, Summary};
 
-use super::files::MutantKey;
-use super::{Checked, Conclusion, Report, Reservation, format};
+use super::{Checked, Conclusion, Report, Reservation, Tone, format};
 use matrix::{MatrixView, reported};
-use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict, Verdict};
+use proofmark_check::verdict::{JudgedAction, JudgedProperty, Judgement, PropertyVerdict};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use proofmark_vocabulary::Counts;
@@ -27,7 +25,7 @@ use proofmark_vocabulary::Counts;
 /// The whole page.
 pub(super) struct PageView {
     /// Tone of the conclusion.
-    pub(super) tone: &'static str,
+    pub(super) tone: Tone,
     pub(super) headline: String,
     pub(super) lead: String,
     pub(super) remarks: Vec<Mark>,
@@ -45,7 +43,7 @@ pub(super) struct PageView {
 /// A verdict in words, with the tone that determines its colour and symbol.
 #[derive(Clone)]
 pub(super) struct Mark {
-    pub(super) tone: &'static str,
+    pub(super) tone: Tone,
     pub(super) words: String,
 }
 
@@ -117,7 +115,6 @@ pub(super) struct MutantView {
     pub(super) seconds: String,
     pub(super) lesson: String,
     pub(super) command: String,
-    key: MutantKey,
     /// Path of its counterexample below the report's directory.
     pub(super) file: Option<String>,
 }
@@ -138,7 +135,7 @@ impl PageView {
             }
         }
         Self {
-            tone: tone(report.conclusion()),
+            tone: report.conclusion().into(),
             headline: headline(report),
             lead: lead(report),
             remarks: remarks(report, &systems, &matrices),
@@ -152,20 +149,19 @@ impl PageView {
             run: run_facts(report),
         }
         .with_reservations(report)
-        .with_files(&report.files)
     }
 
     /// Adds reservations to the remarks. A run that left out checks does not claim that all have passed.
     fn with_reservations(mut self, report: &Report) -> Self {
         let mut added = Vec::new();
         if !report.left_out.is_empty() {
-            added.push(Mark::new("open", format!("Left out of this run: {}.", report.left_out.join("; "))));
-            if self.tone == tone(Conclusion::Ok) {
+            added.push(Mark::new(Tone::Open, format!("Left out of this run: {}.", report.left_out.join("; "))));
+            if self.tone.is_good() {
                 self.headline = "The checks that ran passed".into();
             }
         }
         for Reservation { clause, .. } in &report.reservations {
-            added.push(Mark::new("open", format!("{}.", format::capitalised(clause))));
+            added.push(Mark::new(Tone::Open, format!("{}.", format::capitalised(clause))));
         }
 
         let failures = self.remarks.iter().take_while(|remark| remark.is_failure()).count();
@@ -176,7 +172,7 @@ impl PageView {
 
 impl ModelView {
     pub(super) fn passing_checks(&self) -> usize {
-        self.checks.iter().filter(|check| check.worst_tone() == "good").count()
+        self.checks.iter().filter(|check| check.worst_tone() == Tone::Good).count()
     }
 }
 
@@ -199,7 +195,7 @@ impl CheckView {
         Self {
             title: check.title(),
             bound: judgement.bound.clone(),
-            mark: check_mark(judgement),
+            mark: Mark::new(judgement.verdict.into(), format::verdict(judgement.verdict)),
             purpose: check.purpose.clone(),
             constants: judgement.constants.iter().map(|(name, value)| Entry::new(name, value.to_string())).collect(),
             notes: notes(check),
@@ -217,18 +213,18 @@ impl CheckView {
     }
 
     /// Returns the tone of the verdict, or that of a failure if a count differs from the recorded one.
-    pub(super) fn worst_tone(&self) -> &'static str {
-        if self.figures.iter().any(|figure| figure.differs) { "bad" } else { self.mark.tone }
+    pub(super) fn worst_tone(&self) -> Tone {
+        if self.figures.iter().any(|figure| figure.differs) { Tone::Bad } else { self.mark.tone }
     }
 }
 
 impl Mark {
-    fn new(tone: &'static str, words: impl Into<String>) -> Self {
+    fn new(tone: Tone, words: impl Into<String>) -> Self {
         Self { tone, words: words.into() }
     }
 
     pub(super) fn is_failure(&self) -> bool {
-        FAILURES.contains(&self.tone)
+        Tone::FAILURES.contains(&self.tone)
     }
 }
 
@@ -276,35 +272,22 @@ impl MutantView {
             seconds: format::duration(mutant.seconds),
             lesson: mutant.lesson.clone(),
             command: report.mutant_command(mutant),
-            key: MutantKey::of(mutant),
-            file: None,
+            file: report.files.of_mutant(mutant),
         }
     }
 }
 
-const fn tone(conclusion: Conclusion) -> &'static str {
-    match conclusion {
-        Conclusion::Ok => "good",
-        Conclusion::Violated | Conclusion::Diverged | Conclusion::Survived => "bad",
-        Conclusion::Incomplete => "open",
-        Conclusion::Vacuous | Conclusion::Nothing => "void",
-    }
-}
-
-/// The tones of results that are not ok, the worst first.
-const FAILURES: [&str; 3] = ["bad", "open", "void"];
-
 /// Returns the worst of some tones, or `good` if none is that of a failure.
-fn worst(tones: impl Iterator<Item = &'static str>) -> &'static str {
+fn worst(tones: impl Iterator<Item = Tone>) -> Tone {
     let tones: Vec<_> = tones.collect();
-    FAILURES.into_iter().find(|tone| tones.contains(tone)).unwrap_or("good")
+    Tone::FAILURES.into_iter().find(|tone| tones.contains(tone)).unwrap_or(Tone::Good)
 }
 
 /// Moves failures to the front, the worst first, and otherwise keeps the order. This compiles to far less code than
 /// a sort for each type.
-fn worst_first<T>(items: &mut [T], tone_of: fn(&T) -> &'static str) {
+fn worst_first<T>(items: &mut [T], tone_of: fn(&T) -> Tone) {
     let mut placed = 0;
-    for tone in FAILURES {
+    for tone in Tone::FAILURES {
         while let Some(offset) = items[placed..].iter().position(|item| tone_of(item) == tone) {
             items[placed..=placed + offset].rotate_right(1);
             placed += 1;
@@ -375,23 +358,23 @@ fn lead_of_models(report: &Report) -> String {
 fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> Vec<Mark> {
     let violated = report.properties().filter(|(_, property)| property.verdict == PropertyVerdict::Violated);
     let mut remarks: Vec<_> = violated
-        .map(|(check, property)| Mark::new("bad", format!("Violated: “{}” in {}.", property.name, check.title())))
+        .map(|(check, property)| Mark::new(Tone::Bad, format!("Violated: “{}” in {}.", property.name, check.title())))
         .collect();
     let undone = report.run.undone.as_ref();
-    remarks.extend(undone.map(|undone| Mark::new("open", format!("The run was not completed: {undone}."))));
+    remarks.extend(undone.map(|undone| Mark::new(Tone::Open, format!("The run was not completed: {undone}."))));
     let selection = report.selection();
     remarks.extend(
-        selection.map(|options| Mark::new("open", format!("Only selected properties were checked: {options}"))),
+        selection.map(|options| Mark::new(Tone::Open, format!("Only selected properties were checked: {options}"))),
     );
     for check in &report.checks {
         let title = check.title();
         if let Some(doubt) = check.doubt() {
-            remarks.push(Mark::new("open", format!("Incomplete: {title}: {doubt}.")));
+            remarks.push(Mark::new(Tone::Open, format!("Incomplete: {title}: {doubt}.")));
         }
         let vacuities = check.judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
-        remarks.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {title}: {vacuity}."))));
+        remarks.extend(vacuities.map(|vacuity| Mark::new(Tone::Void, format!("Vacuous: {title}: {vacuity}."))));
         if check.other_recorded_counts().is_some() {
-            remarks.push(Mark::new("bad", format!("State counts differ from the recorded ones: {title}.")));
+            remarks.push(Mark::new(Tone::Bad, format!("State counts differ from the recorded ones: {title}.")));
         }
     }
     remarks.extend(code::remarks(systems));
@@ -400,13 +383,13 @@ fn remarks(report: &Report, systems: &[SystemView], matrices: &[MatrixView]) -> 
     let partial: Vec<_> = partial.map(|found| format!("{} ({})", found.system, found.link.name())).collect();
     if !partial.is_empty() {
         let text = "The code never took some actions of its model, which a short run does not require";
-        remarks.push(Mark::new("open", format!("{text}: {}.", partial.join(", "))));
+        remarks.push(Mark::new(Tone::Open, format!("{text}: {}.", partial.join(", "))));
     }
     match report.count(PropertyVerdict::Expected) {
         0 => {}
         some => {
             let failed = format::plural(some, "property", "properties");
-            remarks.push(Mark::new("expected", format!("{failed} failed, as expected.")));
+            remarks.push(Mark::new(Tone::Expected, format!("{failed} failed, as expected.")));
         }
     }
     if report.mutants_of_models().next().is_some() {
@@ -435,24 +418,7 @@ fn mutants_lead(report: &Report) -> String {
 }
 
 fn property_mark(property: &JudgedProperty) -> Mark {
-    let tone = match property.verdict {
-        PropertyVerdict::Holds => "good",
-        PropertyVerdict::Violated => "bad",
-        PropertyVerdict::Expected => "expected",
-        PropertyVerdict::Unmet => "void",
-        PropertyVerdict::Unknown => "open",
-    };
-    Mark::new(tone, format::property(property.verdict))
-}
-
-fn check_mark(judgement: &Judgement) -> Mark {
-    let words = format::verdict(judgement.verdict);
-    match judgement.verdict {
-        Verdict::Ok => Mark::new("good", words),
-        Verdict::Vacuous => Mark::new("void", words),
-        Verdict::Incomplete => Mark::new("open", words),
-        Verdict::Violated => Mark::new("bad", words),
-    }
+    Mark::new(property.verdict.into(), format::property(property.verdict))
 }
 
 /// Lists what a reader must know about a check besides its verdict, each in a sentence.
@@ -460,23 +426,23 @@ fn notes(check: &Checked) -> Vec<Mark> {
     let judgement = &check.judgement;
     let mut notes = Vec::new();
     if let Some(mutant) = &judgement.mutant {
-        notes.push(Mark::new("plain", format!("This model has the planted bug {mutant}; a property must fail.")));
+        notes.push(Mark::new(Tone::Plain, format!("This model has the planted bug {mutant}; a property must fail.")));
     }
     if let Some(doubt) = check.doubt() {
-        notes.push(Mark::new("open", format!("Incomplete: {doubt}.")));
+        notes.push(Mark::new(Tone::Open, format!("Incomplete: {doubt}.")));
     }
     let vacuities = judgement.vacuities.iter().map(|vacuity| format::prose(vacuity));
-    notes.extend(vacuities.map(|vacuity| Mark::new("void", format!("Vacuous: {vacuity}."))));
+    notes.extend(vacuities.map(|vacuity| Mark::new(Tone::Void, format!("Vacuous: {vacuity}."))));
     for property in &judgement.properties {
         if property.verdict == PropertyVerdict::Expected {
             let sentence = format!("“{}” fails, as expected at this bound.", property.name);
-            notes.push(Mark::new("expected", sentence));
+            notes.push(Mark::new(Tone::Expected, sentence));
         }
     }
-    notes.extend(format::reservations(judgement).into_iter().map(|clause| Mark::new("plain", clause + ".")));
+    notes.extend(format::reservations(judgement).into_iter().map(|clause| Mark::new(Tone::Plain, clause + ".")));
     if judgement.symmetry {
         notes.push(Mark::new(
-            "plain",
+            Tone::Plain,
             "Symmetry reduction: states that differ only by a symmetry of the model count as one.",
         ));
     }

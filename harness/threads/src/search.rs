@@ -242,7 +242,7 @@ impl Search<'_> {
 
     /// Fails unless the test accepts all these gaps, and adds them to the summary.
     fn require_acceptance(&self, gaps: &[Gap], mut summary: Summary) -> Result<Summary, Failure> {
-        summary.reservations = self.test.accepted.check(gaps).map_err(|Refusal { verdict, text }| {
+        summary.reservations = self.test.accepted.check(gaps).map_err(|Refusal { verdict, text, .. }| {
             let kind = if verdict == Verdict::Vacuous { Kind::Vacuous } else { Kind::Incomplete };
             Failure::new(kind, format!("{text}\nIt had {}", summary.text))
         })?;

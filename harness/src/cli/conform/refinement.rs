@@ -27,7 +27,7 @@ pub(super) fn check(
             break;
         }
         let judgement = session.explore(&planned.system.cluster, case, &options(case))?;
-        if !session.json() && !session.global.quiet && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
+        if session.is_verbose() && (shown == Shown::Each || judgement.verdict != Verdict::Ok) {
             session.show_briefly(&judgement, 0, case);
         }
         judgements.push(judgement);

@@ -3,7 +3,7 @@
 use crate::cli::conform::{code_of, style_of};
 use crate::cli::output::{STRONG, plain, plain_lines};
 use crate::cli::session::Session;
-use crate::cli::{CommandResult, Failure, behaviour, panics};
+use crate::cli::{CommandResult, Failure, behaviour, guarded};
 use crate::report::format;
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::outcome::ConformVerdict;
@@ -34,9 +34,7 @@ pub(in crate::cli) fn run(session: &mut Session<'_>, file: &Path, saved: &Saved,
     let out = &mut session.out;
     if !session.global.quiet && !steps.is_empty() {
         out.line(format_args!("{STRONG}{model}{STRONG:#}, the rule: {}", plain(property)));
-        for line in behaviour::lines(&steps, None) {
-            out.line(format_args!("  {line}"));
-        }
+        behaviour::show(out, 2, &steps, None);
         out.line("");
     }
     let style = style_of(verdict);
@@ -72,7 +70,8 @@ pub(in crate::cli) fn judge_pin(
 
 fn repeat(session: &Session<'_>, file: &Path, saved: &Saved) -> Result<Replay, Failure> {
     let file = file.display();
-    panics::catch(|| driver::replay(session.registry, saved, &session.watcher(saved.model.clone())))
-        .map_err(|panic| Failure::Internal(format!("while replaying {file}: {panic}")))?
-        .map_err(|error| Failure::Usage(format!("{file}: {error}")))
+    guarded(&format!("replaying {file}"), || {
+        driver::replay(session.registry, saved, &session.watcher(saved.model.clone()))
+    })?
+    .map_err(|error| Failure::Usage(format!("{file}: {error}")))
 }

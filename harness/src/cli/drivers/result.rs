@@ -66,7 +66,7 @@ impl<'a> DriverResult<'a> {
         }
         self.details.place = self.details.place.within_repository();
         session.report.add_driver(&self.found.system, self.details);
-        session.remember_conformance(self.found);
+        session.report.conformances.push(self.found);
         Ok(())
     }
 

@@ -23,8 +23,7 @@ pub(super) fn run(
     mut explorer: ExplorerState,
     opened: &AskedCase,
 ) -> CommandResult {
-    let mut shown =
-        format!("{}{}", opened.model, opened.bound.as_ref().map_or_else(String::new, |bound| format!(" at {bound}")));
+    let mut shown = format!("{}{}", opened.model, opened.bound.as_ref().map_or_default(|bound| format!(" at {bound}")));
     if opens_start_page(session.registry, args) {
         explorer = with_start_page(explorer);
         "all models".clone_into(&mut shown);

@@ -84,7 +84,9 @@ impl Checker {
     }
 
     pub(super) fn parser() -> impl TypedValueParser<Value = Self> {
-        named(Self::all(), Self::name)
+        let find = |typed: String| Self::all().into_iter().find(|model| model.name().eq_ignore_ascii_case(&typed));
+        PossibleValuesParser::new(Self::all().into_iter().map(Self::name))
+            .map(move |typed| find(typed).expect("clap accepts only these names"))
     }
 
     pub(super) fn name(self) -> &'static str {
@@ -210,14 +212,4 @@ fn acceptable(name: &str) -> Result<String, String> {
 
 fn is_gap(name: &str) -> bool {
     gaps::history::KINDS.iter().any(|kind| kind.name == name)
-}
-
-/// Returns a parser that finds an item by its name, and lists the names in the help.
-fn named<T: Copy + Send + Sync + 'static>(
-    items: Vec<T>,
-    name: fn(T) -> &'static str,
-) -> impl TypedValueParser<Value = T> {
-    PossibleValuesParser::new(items.iter().map(|&item| name(item))).try_map(move |typed| {
-        items.iter().copied().find(|&item| name(item).eq_ignore_ascii_case(&typed)).ok_or("there is no such name")
-    })
 }

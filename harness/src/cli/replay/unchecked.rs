@@ -3,6 +3,7 @@
 use crate::cli::output::{DOUBT, STRONG, plain};
 use crate::cli::session::Session;
 use crate::cli::{Failure, behaviour};
+use crate::report::format::title;
 use proofmark_registry::internal::unchecked::Unchecked;
 use proofmark_registry::store::Saved;
 use serde_json::json;
@@ -21,10 +22,14 @@ pub(super) fn show(session: &mut Session<'_>, text: &str) -> Result<(), Failure>
 
     let out = &mut session.out;
     if !session.global.quiet {
-        let planted = mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
-        out.line(format_args!("{STRONG}{}{STRONG:#}", plain(&format!("{model} at {bound}{planted}"))));
-        for line in step_lines(&unchecked) {
-            out.line(format_args!("  {line}"));
+        out.line(format_args!("{STRONG}{}{STRONG:#}", plain(&title(model, bound, mutant.as_deref()))));
+        if unchecked.has_states() {
+            behaviour::show(out, 2, steps, *back_to);
+        } else {
+            let width = (steps.len() - 1).to_string().len();
+            for (index, step) in steps.iter().enumerate() {
+                out.line(format_args!("  {index:>width$}  {}", plain(step.action.as_deref().unwrap_or("initially"))));
+            }
         }
         out.line("");
     }
@@ -35,15 +40,4 @@ pub(super) fn show(session: &mut Session<'_>, text: &str) -> Result<(), Failure>
     }
     out.line(format_args!("{DOUBT}not checked again{DOUBT:#}: this is only what the file records"));
     Ok(())
-}
-
-fn step_lines(unchecked: &Unchecked) -> Vec<String> {
-    let Saved { steps, back_to, .. } = &unchecked.saved;
-    if unchecked.has_states() {
-        return behaviour::lines(steps, *back_to);
-    }
-
-    let width = (steps.len() - 1).to_string().len();
-    let actions = steps.iter().map(|step| plain(step.action.as_deref().unwrap_or("initially")));
-    actions.enumerate().map(|(index, action)| format!("{index:>width$}  {action}")).collect()
 }

@@ -115,11 +115,10 @@ impl Session<'_> {
                 Err(error) => note(format_args!("warning: no report was written: {error}")),
             }
         }
-        if let Some(file) = &self.global.junit {
-            let xml = report::junit::xml(&within_repository(report.clone()));
-            if let Err(error) = report::write_atomically(file, xml) {
-                self.lose(&error);
-            }
+        if let Some(file) = &self.global.junit
+            && let Err(error) = report::write_atomically(file, report::junit::xml(&within_repository(report.clone())))
+        {
+            self.lose(&error);
         }
         if self.global.github {
             self.annotate(&report);

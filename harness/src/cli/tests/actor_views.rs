@@ -1,6 +1,6 @@
 //! Tests of how actor models are shown.
 
-use super::{Registry, ends, exit};
+use super::{Registry, Reports, exit, reports};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_check::state_space::{Space, Walk};
 use proofmark_check::state_text::differences;
@@ -190,10 +190,8 @@ fn a_consistency_tester_is_shown_by_its_calls() {
 #[test]
 fn the_report_draws_lanes_and_arrows_and_escapes_their_texts() {
     let model = || pingers().property(Expectation::Always, "nothing arrives", |_, state| !*state.actor_states[1]);
-    let directory = tempfile::tempdir().unwrap();
-    let args = ["check", "pingers", "--quiet", "--report", directory.path().to_str().unwrap()];
-    assert_eq!(ends(Registry::new().actors("pingers", "", model), &args), exit::SAFETY);
-    let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
+    let Reports { code, page, .. } = reports(Registry::new().actors("pingers", "", model), &["check", "pingers"]);
+    assert_eq!(code, exit::SAFETY);
     let paths = |class: &str| page.matches(&format!("<path class=\"{class}\"")).count();
     assert_eq!([paths("lane"), paths("received"), paths("step")], [2, 1, 1]);
     assert!(page.contains("<title>&#34;&#60;b&#62;&#34;</title>") && page.contains(">&#60;pinger&#62; 0</text>"));
@@ -203,10 +201,8 @@ fn the_report_draws_lanes_and_arrows_and_escapes_their_texts() {
 #[test]
 fn the_report_draws_an_initial_message_that_no_step_receives() {
     let model = || pingers().property(Expectation::Always, "nothing crashes", |_, state| !state.crashed[0]);
-    let directory = tempfile::tempdir().unwrap();
-    let args = ["check", "pingers", "--quiet", "--report", directory.path().to_str().unwrap()];
-    assert_eq!(ends(Registry::new().actors("pingers", "", model), &args), exit::SAFETY);
-    let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
+    let Reports { code, page, .. } = reports(Registry::new().actors("pingers", "", model), &["check", "pingers"]);
+    assert_eq!(code, exit::SAFETY);
     assert_eq!(page.matches("<path class=\"in-flight\"").count(), 1);
 }
 

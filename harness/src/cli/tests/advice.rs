@@ -1,6 +1,6 @@
 //! Refusals and surviving mutants come with advice.
 
-use super::{Chain, ends};
+use super::{Chain, Reports, ends, reports};
 use crate::cli::args::with_value;
 use crate::cli::check::{refuse_symmetry, survival};
 use crate::cli::{Failure, exit};
@@ -8,8 +8,8 @@ use proofmark_check::{Options, check};
 use proofmark_conform::links::Link;
 use proofmark_registry::{ModelEntry, MutantEntry, Registry};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Plain, Profile, Property,
-    PropertySet, Value,
+    Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Plain, Property,
+    Value,
 };
 use std::sync::Arc;
 
@@ -86,22 +86,13 @@ impl Catalogued for Pair {
     }
 
     fn bounds() -> Vec<Bound> {
-        let bound = |name, alike: bool, most: i64, left_out| Bound {
-            name,
-            about: "a pair",
-            profile: Profile::Ci,
-            constants: vec![("alike", alike.into()), ("most", most.into())],
-            properties: PropertySet::AllBut(left_out),
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        };
-        vec![
-            bound("ci", false, 2, &[]),
-            bound("one", false, 1, &["moves"]),
-            bound("twins", true, 2, &["moves"]),
-            bound("twins-move", true, 2, &[]),
-        ]
+        let rows = [
+            BoundRow::new("ci"),
+            BoundRow::new("one").set("most=1").skip(&["moves"]),
+            BoundRow::new("twins").set("alike=true").skip(&["moves"]),
+            BoundRow::new("twins-move").set("alike=true"),
+        ];
+        Bound::from_rows(&Self::constants(), "alike=false most=2", &rows.map(|row| row.about("a pair")))
     }
 
     /// The bug is that they count to two, whatever is the most.
@@ -115,7 +106,7 @@ impl Catalogued for Pair {
 }
 
 fn registry() -> Registry {
-    Registry::new().model::<Pair>().plain("chain", "", || Chain { initial: vec![0], end: 9, claims: Vec::new })
+    Registry::new().model::<Pair>().plain("chain", "", || Chain::new(vec![0], 9, Vec::new))
 }
 
 fn set(name: &str, value: &str) -> Vec<(String, String)> {
@@ -174,18 +165,15 @@ fn a_selection_is_resolved_or_refused() {
 
 #[test]
 fn skipped_properties_are_not_checked_and_are_reported() {
-    let directory = tempfile::tempdir().unwrap();
-    let (path, junit) = (directory.path().to_str().unwrap(), directory.path().join("junit.xml"));
     let check = |options: &[&str]| ends(registry(), &[&["check", "pair", "--quiet"], options].concat());
     assert_eq!(check(&["--bound", "twins-move", "--symmetry"]), exit::USAGE);
     assert_eq!(check(&["--bound", "twins-move", "--symmetry", "--skip-property", "moves"]), exit::OK);
 
     let broken = ["--bound", "ci", "--set", "most=1", "--mutant", "goes-to-two", "--property", "moves"];
     assert_eq!(check(&[&broken[..], &["--simulate", "--walks", "9"]].concat()), exit::INCOMPLETE);
-    assert_eq!(check(&[&broken[..], &["--report", path, "--junit", junit.to_str().unwrap()]].concat()), exit::OK);
-    let xml = std::fs::read_to_string(junit).unwrap();
+    let Reports { code, junit: xml, page } = reports(registry(), &[&["check", "pair"], &broken[..]].concat());
+    assert_eq!(code, exit::OK);
     assert!(xml.contains("<skipped message=\"not checked because of --property moves\""), "{xml}");
-    let page = std::fs::read_to_string(directory.path().join("index.html")).unwrap();
     assert!(page.contains("Skipped: “small”.") && !page.contains("All checks passed"));
 }
 
@@ -259,7 +247,7 @@ fn too_many_claims_of_behaviours_are_refused_by_the_limit_alone() {
         (0..NUMBER).map(|at| Property::eventually(name(at), |_, count| *count == 9)).collect()
     }
     let checked = |claims: fn() -> Vec<Property<Chain>>| {
-        check(&Arc::new(Plain(Chain { initial: vec![0], end: 9, claims })), |_| true, &Options::default(), &())
+        check(&Arc::new(Plain(Chain::new(vec![0], 9, claims))), |_| true, &Options::default(), &())
     };
     assert!(checked(claims::<64>).is_ok());
     assert_eq!(

@@ -1,6 +1,6 @@
 //! Tests of the gaps of `check`, `verify` and `replay`, and of the manual's table of gaps.
 
-use super::{Chain, ends};
+use super::{Chain, Reports, ends, reports};
 use crate::cli::exit;
 use proofmark_conform::gaps;
 use proofmark_registry::{ModelEntry, Registry};
@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// Returns a chain whose boundary ends the behaviour from 95 shortly before its goal.
 fn cut_short() -> Chain {
     let claims = || vec![Property::eventually("reaches a ten", |_, count: &u8| count.is_multiple_of(10))];
-    Chain { initial: vec![85, 95], end: 100, claims }
+    Chain::new(vec![85, 95], 100, claims)
 }
 
 /// A lamp that is off at first.
@@ -40,24 +40,17 @@ impl Model for Lamp {
     }
 }
 
-/// Returns the exit code of a command, and its results as XML.
-fn run(registry: Registry, command: &str, options: &[&str]) -> (u8, String) {
-    let here = tempfile::tempdir().unwrap();
-    let file = here.path().join("results.xml");
-    let outputs = [command, "chain", "--report", here.path().to_str().unwrap(), "--junit", file.to_str().unwrap()];
-    (ends(registry, &[&outputs, options].concat()), std::fs::read_to_string(file).unwrap())
-}
-
 #[test]
 fn a_partly_tested_property_fails_unless_it_is_accepted() {
     let registry = || Registry::new().plain("chain", "", cut_short);
     for command in ["check", "verify"] {
         for options in [&[][..], &["--accept", "partly-tested:another"]] {
-            let (code, xml) = run(registry(), command, options);
+            let Reports { code, junit: xml, .. } = reports(registry(), &[&[command, "chain"], options].concat());
             assert_eq!(code, exit::INCOMPLETE, "{xml}");
             assert!(xml.contains(r#"type="incomplete""#) && xml.contains("partly-tested:reaches a ten"), "{xml}");
         }
-        let (code, xml) = run(registry(), command, &["--accept", "unused", "--accept", "partly-tested:reaches a ten"]);
+        let accepting = [command, "chain", "--accept", "unused", "--accept", "partly-tested:reaches a ten"];
+        let Reports { code, junit: xml, .. } = reports(registry(), &accepting);
         assert!(code == exit::OK && !xml.contains("<failure"), "{xml}");
     }
 }
@@ -67,10 +60,10 @@ fn a_model_that_trusts_its_boundary_or_stays_within_it_has_no_gap() {
     let trusting = || Arc::new(Adapted::new(cut_short()).trust_boundary("reaches a ten"));
     let mut row = ModelEntry::new("chain", "", move |_, _| Ok(Box::new(trusting())));
     row.bounds = Bound::table(&[], &[("ci", "", "", [16, 15, 10])]);
-    assert_eq!(run(Registry::new().model_entry(row), "check", &[]).0, exit::OK);
+    assert_eq!(ends(Registry::new().model_entry(row), &["check", "chain"]), exit::OK);
 
     let within = Registry::new().plain("chain", "", || Chain { initial: vec![85], end: 90, ..cut_short() });
-    assert_eq!(run(within, "check", &[]).0, exit::OK);
+    assert_eq!(ends(within, &["check", "chain"]), exit::OK);
 }
 
 #[test]

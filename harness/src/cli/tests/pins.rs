@@ -1,6 +1,6 @@
 //! `replay` and `verify` agree on a counterexample after each kind of change to its model.
 
-use super::{Counter, ends};
+use super::{chain, counter, ends};
 use crate::cli::exit;
 use proofmark_check::{Options, Step};
 use proofmark_registry::store::{Saved, counterexamples};
@@ -61,7 +61,7 @@ fn registry(lift: Lift) -> Registry {
     let build = move |_: &_, _: Option<&str>| Ok(Box::new(Arc::new(Plain(lift))) as Box<dyn Subject>);
     let mut entry = ModelEntry::new("lift", "", build);
     entry.bounds = Bound::from_rows(&[], "", &[BoundRow::new("deep")]);
-    Registry::new().model_entry(entry).plain("counts", "", || Counter { breaks: false })
+    Registry::new().model_entry(entry).plain("counts", "", counter)
 }
 
 fn counterexample(property: &str) -> Saved {
@@ -81,13 +81,8 @@ fn codes_with(property: &str, changed: Lift, options: &[&str]) -> [u8; 2] {
     let directory = here.path().to_str().unwrap();
     let file = format!("{directory}/pin.json");
     std::fs::write(&file, serde_json::to_string(&counterexample(property)).unwrap()).unwrap();
-    [
-        ends(registry(changed), &[&["replay", "--quiet", &file], options].concat()),
-        ends(
-            registry(changed),
-            &[&["verify", "--quiet", "--corpus", directory, "--report", directory], options].concat(),
-        ),
-    ]
+    let commands: [&[&str]; 2] = [&["replay", &file], &["verify", "--corpus", directory, "--report", directory]];
+    commands.map(|command| ends(registry(changed), &[command, &["--quiet"], options].concat()))
 }
 
 #[test]
@@ -113,43 +108,15 @@ fn an_action_that_a_truncated_search_does_not_find_is_a_gap() {
     assert_eq!(codes_with(STAYS_LOW, endless, &["--accept", "unmatched-action:pin"]), [exit::OK; 2]);
 }
 
-/// A lamp that is on at first, although it should always be off.
-struct Lamp;
-
-impl Model for Lamp {
-    type State = bool;
-    type Action = u32;
-
-    fn init_states(&self) -> Vec<bool> {
-        vec![true]
-    }
-
-    fn actions(&self, _: &bool, actions: &mut Vec<u32>) {
-        actions.push(0);
-    }
-
-    fn format_action(&self, _: &u32) -> String {
-        "switch off".to_owned()
-    }
-
-    fn next_state(&self, _: &bool, _: u32) -> Option<bool> {
-        Some(false)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("is off", |_, is_on: &bool| !*is_on)]
-    }
-}
-
 #[test]
 fn a_trace_without_a_property_fails_in_its_initial_state() {
-    let registry = Registry::new().plain("lamp", "", || Lamp);
+    let registry = chain(vec![0], || vec![Property::always("has started", |_, count| *count > 0)]);
     let case = registry.models()[0].case(None, &[], None).unwrap();
     let judgement = case.check(&Options::default(), &()).unwrap();
     let (_, mut trace) = counterexamples(&judgement).next().unwrap();
     trace.property.clear();
     trace.kind.clear();
-    trace.steps.push(Step { action: Some("switch off".to_owned()), kind: None, state: false.into() });
+    trace.steps.push(Step { action: Some("()".to_owned()), kind: None, state: "1".into() });
 
     let here = tempfile::tempdir().unwrap();
     let file = here.path().join("trace.json");

@@ -1,6 +1,6 @@
 //! Tests of the selection and the exit codes of `verify`.
 
-use super::{Counter, ends, registry};
+use super::{Reports, counter, ends, registry, reports};
 use crate::cli::exit;
 use proofmark_registry::{ModelEntry, Registry};
 use proofmark_vocabulary::{Bound, Plain};
@@ -8,15 +8,13 @@ use std::sync::Arc;
 
 /// Runs `verify`, and returns its exit code and its results as XML.
 fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
-    let here = tempfile::tempdir().unwrap();
-    let file = here.path().join("results.xml");
-    let outputs = ["verify", "--quiet", "--report", here.path().to_str().unwrap(), "--junit", file.to_str().unwrap()];
-    (ends(registry, &[&outputs, options].concat()), std::fs::read_to_string(file).unwrap_or_default())
+    let Reports { code, junit, .. } = reports(registry, &[&["verify"], options].concat());
+    (code, junit)
 }
 
 /// Returns the model `counts`, which has 4 states, with bounds that have these recorded counts.
 fn with_bounds(bounds: &[(&'static str, [u64; 3])]) -> Registry {
-    let mut row = ModelEntry::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
+    let mut row = ModelEntry::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(counter())))));
     row.bounds = Bound::table(&[], &bounds.iter().map(|&(name, counts)| (name, "", "", counts)).collect::<Vec<_>>());
     Registry::new().model_entry(row)
 }
@@ -73,16 +71,11 @@ fn a_named_corpus_must_have_counterexamples() {
 #[test]
 fn the_reports_name_the_checks_that_were_left_out() {
     for (profile, is_partial) in [("quick", true), ("ci", false)] {
-        let here = tempfile::tempdir().unwrap();
-        let junit = here.path().join("results.xml");
         let registry = with_bounds(&[("first", [4, 4, 4]), ("large", [9_000_000, 4, 4])]);
-        let outputs = ["--report", here.path().to_str().unwrap(), "--junit", junit.to_str().unwrap()];
-        assert_eq!(ends(registry, &[&["verify", "--quiet", "--profile", profile], &outputs[..]].concat()), exit::OK);
-
-        let page = std::fs::read_to_string(here.path().join("index.html")).unwrap();
+        let Reports { code, junit: xml, page } = reports(registry, &["verify", "--profile", profile]);
+        assert_eq!(code, exit::OK);
         assert_eq!(page.contains("Left out of this run: 1 larger bound."), is_partial);
         assert_eq!(page.contains("All checks passed"), !is_partial);
-        let xml = std::fs::read_to_string(junit).unwrap();
         assert_eq!(xml.contains("<skipped message=\"left out: 1 larger bound\""), is_partial, "{xml}");
     }
 }

@@ -6,7 +6,7 @@ use crate::cli::depth::Depth;
 use crate::cli::output::{GOOD, STRONG, plain};
 use crate::cli::session::Session;
 use crate::cli::{exit, human, mutants};
-use crate::report::format::{count, duration, judged, plural};
+use crate::report::format::{self, count, duration, judged, plural};
 use proofmark_check::Compared;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_conform::links::Link;
@@ -20,7 +20,7 @@ use textwrap::{WordSeparator, WordSplitter};
 /// Shows a model in one line if it is ok at all its `bounds`, whose checks begin at `first`. Its expected
 /// failures follow.
 pub(super) fn show_model(session: &mut Session<'_>, first: usize, bounds: usize) {
-    let judgements: Vec<_> = session.checks()[first..].iter().map(|check| &check.judgement).collect();
+    let judgements: Vec<_> = session.report.checks[first..].iter().map(|check| &check.judgement).collect();
     if judgements.iter().filter(|judgement| judgement.verdict == Verdict::Ok).count() == bounds {
         let line = format!(
             "{GOOD}{:10}{GOOD:#}  the model {}: {} states, {}, {}",
@@ -67,9 +67,9 @@ fn expected_failures(judgements: &[&Judgement]) -> Vec<String> {
 /// Shows the summary of a run that ends with `code`.
 pub(super) fn show(session: &mut Session<'_>, args: &Verify, work: &Work<'_>, code: u8) {
     let is_quick = args.profile == Depth::Quick;
-    let judgements: Vec<_> = session.checks().iter().map(|check| &check.judgement).collect();
+    let judgements: Vec<_> = session.report.checks.iter().map(|check| &check.judgement).collect();
     let models: Vec<_> = judgements.chunk_by(|one, other| one.model == other.model).collect();
-    let mut lines = if args.mutant.is_empty() { Vec::new() } else { kills(session.mutants()) };
+    let mut lines = if args.mutant.is_empty() { Vec::new() } else { kills(&session.report.mutants) };
     lines.push(String::new());
     lines.push(format!(
         "{STRONG}{}{STRONG:#}: {} at {}, {} distinct states, in {}",
@@ -86,12 +86,12 @@ pub(super) fn show(session: &mut Session<'_>, args: &Verify, work: &Work<'_>, co
     lines.push(properties(&verdicts.collect::<Vec<_>>(), &session.program));
     if !is_quick {
         lines.push(compared(&session.compared));
-        lines.extend(session.conformances().iter().filter_map(|found| conforms(found, work)));
+        lines.extend(session.report.conformances.iter().filter_map(|found| conforms(found, work)));
     }
-    let (planted, tried) = (work.mutants.planted(), mutants::tried(session.mutants()));
+    let (planted, tried) = (work.mutants.planted(), mutants::tried(&session.report.mutants));
     let missing =
         if tried < planted { format!("; {} not planted", count((planted - tried) as u64)) } else { String::new() };
-    let killed = mutants::killed(session.mutants());
+    let killed = mutants::killed(&session.report.mutants);
     lines.push(format!("mutants: {killed} killed of {} planted{missing}", tried.min(planted)));
     if !work.pinned.is_empty() {
         let pinned = plural(work.pinned.len(), "pinned counterexample", "pinned counterexamples");
@@ -135,9 +135,7 @@ fn bounds(models: &[&[&Judgement]]) -> Vec<String> {
     let width = models.iter().map(|of_model| of_model[0].model.len()).max().unwrap_or(0);
     let bound = |judgement: &&Judgement| match judgement.verdict {
         Verdict::Ok => judgement.bound.clone(),
-        Verdict::Vacuous => format!("{} (vacuous)", judgement.bound),
-        Verdict::Incomplete => format!("{} (incomplete)", judgement.bound),
-        Verdict::Violated => format!("{} (violated)", judgement.bound),
+        other => format!("{} ({})", judgement.bound, format::verdict(other)),
     };
     let line = |of_model: &&[&Judgement]| {
         let bounds: Vec<_> = of_model.iter().map(bound).collect();

@@ -72,14 +72,14 @@ impl BehaviourView {
             explanation: explanation.as_deref().map_or_default(format::explanation),
             steps: (0..steps.len()).map(|at| step(steps, at, *back_to)).collect(),
             diagram: None,
-            ending: back_to.map_or_else(String::new, |to| ending(to, steps.len())),
-            stated: property.stated.as_ref().map_or_else(String::new, ToString::to_string),
+            ending: back_to.map_or_default(|to| ending(to, steps.len())),
+            stated: property.stated.as_ref().map_or_default(ToString::to_string),
             commands: vec![
                 Entry::new("Reproduce", report.command(check)),
                 Entry::new("Replay", format!("{} replay {}", report.run.program, kept.id)),
             ],
             page: report.page_of(&kept.id),
-            file: None,
+            file: report.files.of_id(&kept.id),
         })
     }
 }

@@ -2,8 +2,7 @@
 
 use super::Mark;
 use super::divergence::DivergenceView;
-use crate::report::DriverDetails;
-use crate::report::{Report, format};
+use crate::report::{DriverDetails, Report, Tone, format};
 use proofmark_conform::interleave::{CaseResult, limits};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
@@ -30,8 +29,7 @@ pub(crate) struct LinkView {
     pub(crate) heading: String,
     pub(crate) does: &'static str,
     pub(crate) mark: Mark,
-    /// Verdict in a word.
-    pub verdict: &'static str,
+    pub(crate) verdict: ConformVerdict,
     /// Duration in seconds.
     pub(crate) took: f64,
     pub runs: String,
@@ -81,22 +79,13 @@ impl SystemView {
                 None => systems.push((system, mutant, vec![found])),
             }
         }
-        let systems = (1..).zip(systems);
-        systems
-            .map(|(number, (system, mutant, found))| {
-                Self::new(report, number, system, mutant, found, report.drivers.get(system))
-            })
+        (1..)
+            .zip(systems)
+            .map(|(number, (system, mutant, found))| Self::new(report, number, system, mutant, found))
             .collect()
     }
 
-    fn new(
-        report: &Report,
-        number: usize,
-        system: &str,
-        mutant: Option<&str>,
-        mut found: Vec<&Conformance>,
-        driver: Option<&DriverDetails>,
-    ) -> Self {
+    fn new(report: &Report, number: usize, system: &str, mutant: Option<&str>, mut found: Vec<&Conformance>) -> Self {
         let anchor = format!("system-{number}");
         found.sort_by_key(|of_link| of_link.link);
         let title = match mutant {
@@ -109,7 +98,7 @@ impl SystemView {
             .zip(ids.into_iter().zip(&seen.links))
             .map(|(at, ((id, found), (name, _)))| {
                 let mut link = LinkView::new(report, &title, [id, name.clone()], found, format!("{anchor}-{at}"));
-                if let Some(details) = driver {
+                if let Some(details) = report.drivers.get(system) {
                     link.add_driver(details);
                 }
                 if let Some(gaps) = report.gaps.get(&(system.to_owned(), found.link)) {
@@ -120,11 +109,14 @@ impl SystemView {
             .collect();
         let mut notes = Vec::new();
         if mutant.is_some() {
-            notes.push(Mark::new("plain", "This code has a planted bug; a link must catch it."));
+            notes.push(Mark::new(Tone::Plain, "This code has a planted bug; a link must catch it."));
         }
         for link in &links {
             notes.extend(link.findings.iter().map(|finding| {
-                Mark::new(link.mark.tone, format!("{} in {}: {finding}.", format::capitalised(link.verdict), link.name))
+                Mark::new(
+                    link.mark.tone,
+                    format!("{} in {}: {finding}.", format::capitalised(&link.mark.words), link.name),
+                )
             }));
         }
         let tables = [seen.actions(), seen.fields(), seen.faults(), seen.left_out(), seen.cases()];
@@ -144,12 +136,6 @@ fn numbered<'a>(found: &[&'a Conformance], name: fn(Link) -> &'static str) -> Ve
 
 impl LinkView {
     fn new(report: &Report, system: &str, [id, name]: [String; 2], found: &Conformance, anchor: String) -> Self {
-        let tone = match found.verdict {
-            ConformVerdict::Ok => "good",
-            ConformVerdict::Vacuous => "void",
-            ConformVerdict::Incomplete => "open",
-            ConformVerdict::Violated | ConformVerdict::Diverged => "bad",
-        };
         let divergence = DivergenceView::new(report, found, &anchor);
         Self {
             in_full: format!("{system}, {name}"),
@@ -157,8 +143,8 @@ impl LinkView {
             heading: format::capitalised(&name),
             name,
             does: format::link_does(found.link),
-            mark: Mark::new(tone, format::conformance(found.verdict)),
-            verdict: format::conformance(found.verdict),
+            mark: Mark::new(found.verdict.into(), format::conformance(found.verdict)),
+            verdict: found.verdict,
             took: found.seconds,
             runs: format::runs(found.link, found.runs),
             steps: match found.link {
@@ -238,18 +224,13 @@ pub(super) fn lead(report: &Report) -> Option<String> {
 
 /// Lists what keeps links from being ok.
 pub(super) fn remarks(systems: &[SystemView]) -> Vec<Mark> {
-    let links = systems.iter().flat_map(|system| &system.links);
-    links
-        .flat_map(|link| {
-            let told = |finding: &String| {
-                Mark::new(
-                    link.mark.tone,
-                    format!("{}: {}: {finding}.", format::capitalised(link.verdict), link.in_full),
-                )
-            };
-            link.findings.iter().map(told).collect::<Vec<_>>()
-        })
-        .collect()
+    let mut remarks = Vec::new();
+    for LinkView { mark, in_full, findings, .. } in systems.iter().flat_map(|system| &system.links) {
+        let verdict = format::capitalised(&mark.words);
+        remarks
+            .extend(findings.iter().map(|finding| Mark::new(mark.tone, format!("{verdict}: {in_full}: {finding}."))));
+    }
+    remarks
 }
 
 /// Lists what keeps a link from being ok, each as a clause.
@@ -379,8 +360,7 @@ impl Seen<'_> {
         let cases: Vec<_> = self.links.iter().flat_map(|(_, found)| &found.cases).collect();
         let row = |case: &&CaseResult| {
             let recorded = case.recorded.filter(|_| case.differs_from_record());
-            let recorded =
-                recorded.map_or_else(String::new, |recorded| format!("; recorded: {}", format::count(recorded)));
+            let recorded = recorded.map_or_default(|recorded| format!("; recorded: {}", format::count(recorded)));
             let counts = vec![
                 format::case(case.verdict).to_owned(),
                 format::interleavings(case) + &recorded,

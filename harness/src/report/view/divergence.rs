@@ -14,7 +14,6 @@ use std::fmt;
 
 /// One divergence or violation that a link found.
 pub(crate) struct DivergenceView {
-    pub(super) id: String,
     pub(crate) anchor: String,
     pub(crate) title: String,
     pub(crate) property: String,
@@ -58,9 +57,8 @@ impl DivergenceView {
         let divergence = found.divergence.as_ref()?;
         let verb = if found.verdict == ConformVerdict::Violated { "fails" } else { "diverges" };
         let at = if found.link == Link::Interleavings { "in" } else { "at" };
-        let planted = found.mutant.as_ref().map_or_else(String::new, |mutant| format!(" with {mutant} planted"));
+        let planted = found.mutant.as_ref().map_or_default(|mutant| format!(" with {mutant} planted"));
         Some(Self {
-            id: divergence.id.clone(),
             anchor: anchor.to_owned(),
             title: format!("{}{planted} {verb} in {}, {at} {}", found.system, found.link.name(), divergence.at),
             property: divergence.property.clone(),
@@ -71,7 +69,7 @@ impl DivergenceView {
             drawing: drawings(found).next().map(|(file, drawing)| (drawing.inline(&format!("{anchor}-history")), file)),
             commands: commands(report, found, divergence),
             page: report.page_of(&divergence.id),
-            file: None,
+            file: report.files.of_id(&divergence.id),
         })
     }
 

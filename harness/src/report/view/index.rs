@@ -1,7 +1,7 @@
 //! The index of a report: a row for each system and each other model, which links to a page of its own.
 
-use super::{Mark, PageView, matrix, tone, worst, worst_first};
-use crate::report::{Checked, Conclusion, Report, Reservation, format};
+use super::{Mark, PageView, matrix, worst, worst_first};
+use crate::report::{Checked, Report, Reservation, Tone, format};
 use proofmark_check::verdict::Verdict;
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::ConformVerdict;
@@ -124,32 +124,26 @@ pub(super) fn mark_of_checks(report: &Report) -> Option<Mark> {
     let states = format::count(checks.iter().map(|check| check.judgement.distinct).sum());
     let count = |verdict| checks.iter().filter(|check| check.judgement.verdict == verdict).count();
     let failures = [
-        (Conclusion::Violated, "violated", count(Verdict::Violated)),
-        (Conclusion::Violated, "counts differ", checks.iter().filter_map(Checked::other_recorded_counts).count()),
-        (Conclusion::Incomplete, "incomplete", count(Verdict::Incomplete)),
-        (Conclusion::Vacuous, "vacuous", count(Verdict::Vacuous)),
+        (Tone::Bad, "violated", count(Verdict::Violated)),
+        (Tone::Bad, "counts differ", checks.iter().filter_map(Checked::other_recorded_counts).count()),
+        (Tone::Open, "incomplete", count(Verdict::Incomplete)),
+        (Tone::Void, "vacuous", count(Verdict::Vacuous)),
     ];
     Some(match failures.into_iter().find(|&(.., number)| number > 0) {
-        Some((conclusion, word, number)) => Mark::new(tone(conclusion), format!("{word} at {number} of {bounds}")),
+        Some((tone, word, number)) => Mark::new(tone, format!("{word} at {number} of {bounds}")),
         None if checks.is_empty() => return None,
-        None => Mark::new("good", format!("ok: {bounds}, {states} states")),
+        None => Mark::new(Tone::Good, format!("ok: {bounds}, {states} states")),
     })
 }
 
 /// Summarises the checks of the code: the worst verdict, and the links that have it.
 pub(super) fn mark_of_links(report: &Report) -> Option<Mark> {
-    let verdicts = [
-        (ConformVerdict::Violated, "bad"),
-        (ConformVerdict::Diverged, "bad"),
-        (ConformVerdict::Incomplete, "open"),
-        (ConformVerdict::Vacuous, "void"),
-        (ConformVerdict::Ok, "good"),
-    ];
-    verdicts.into_iter().find_map(|(verdict, tone)| {
+    use ConformVerdict::{Diverged, Incomplete, Ok, Vacuous, Violated};
+    [Violated, Diverged, Incomplete, Vacuous, Ok].into_iter().find_map(|verdict| {
         let results = report.conformances.iter().filter(|found| found.verdict == verdict);
         let links: BTreeSet<_> = results.map(|found| found.link).collect();
         let links = links.into_iter().map(Link::name).collect::<Vec<_>>().join(", ");
-        (!links.is_empty()).then(|| Mark::new(tone, format!("{}: {links}", format::conformance(verdict))))
+        (!links.is_empty()).then(|| Mark::new(verdict.into(), format!("{}: {links}", format::conformance(verdict))))
     })
 }
 

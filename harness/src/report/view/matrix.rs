@@ -1,8 +1,7 @@
 //! Kill matrix: the result of each link for each mutant of a system.
 
 use super::{Mark, worst};
-use crate::report::files::MutantKey;
-use crate::report::{Report, format};
+use crate::report::{Report, Tone, format};
 use proofmark_conform::links::Link;
 use proofmark_registry::mutants::{MutantResult, MutantVerdict};
 use std::collections::BTreeSet;
@@ -44,8 +43,6 @@ pub(crate) struct CellView {
     pub(crate) mark: Mark,
     /// Evidence and effort.
     pub(crate) details: Vec<String>,
-    /// `None` if the link was not run.
-    pub(super) key: Option<MutantKey>,
     /// Path of the counterexample below the report's directory.
     pub(crate) file: Option<String>,
 }
@@ -124,7 +121,8 @@ impl ColumnView {
 impl RowView {
     fn new(report: &Report, results: &[&MutantResult], links: &[Link]) -> Self {
         let MutantResult { target, mutant: name, lesson, .. } = results[0];
-        let cell = |&link: &Link| CellView::new(link, results.iter().copied().find(|result| result.link == link));
+        let cell =
+            |&link: &Link| CellView::new(report, link, results.iter().copied().find(|result| result.link == link));
         Self {
             name: name.clone(),
             lesson: lesson.clone(),
@@ -139,10 +137,10 @@ impl RowView {
 }
 
 impl CellView {
-    fn new(link: Link, result: Option<&MutantResult>) -> Self {
+    fn new(report: &Report, link: Link, result: Option<&MutantResult>) -> Self {
         let Some(result) = result else {
-            let mark = Mark::new("plain", "not run");
-            return Self { link: link.name(), mark, details: Vec::new(), key: None, file: None };
+            let mark = Mark::new(Tone::Plain, "not run");
+            return Self { link: link.name(), mark, details: Vec::new(), file: None };
         };
         let mut details = vec![evidence(result)];
         details
@@ -154,19 +152,19 @@ impl CellView {
         details.push(seeds(&result.seeds));
         details.push(format::duration(result.seconds));
         details.retain(|detail| !detail.is_empty());
-        Self { link: link.name(), mark: outcome(result), details, key: Some(MutantKey::of(result)), file: None }
+        Self { link: link.name(), mark: outcome(result), details, file: report.files.of_mutant(result) }
     }
 }
 
 /// Returns the result of a mutant, and whether it was expected.
 pub(crate) fn outcome(mutant: &MutantResult) -> Mark {
     match (mutant.verdict, mutant.foreseen) {
-        (MutantVerdict::Killed, true) => Mark::new("good", "killed"),
-        (MutantVerdict::Killed, false) => Mark::new("bad", "killed, unexpectedly"),
-        (MutantVerdict::Survived, true) => Mark::new("expected", "missed, as expected"),
-        (MutantVerdict::Survived, false) => Mark::new("bad", "survived"),
-        (MutantVerdict::WrongEvidence, _) => Mark::new("bad", "wrong evidence"),
-        (MutantVerdict::Incomplete, _) => Mark::new("open", "incomplete"),
+        (MutantVerdict::Killed, true) => Mark::new(Tone::Good, "killed"),
+        (MutantVerdict::Killed, false) => Mark::new(Tone::Bad, "killed, unexpectedly"),
+        (MutantVerdict::Survived, true) => Mark::new(Tone::Expected, "missed, as expected"),
+        (MutantVerdict::Survived, false) => Mark::new(Tone::Bad, "survived"),
+        (MutantVerdict::WrongEvidence, _) => Mark::new(Tone::Bad, "wrong evidence"),
+        (MutantVerdict::Incomplete, _) => Mark::new(Tone::Open, "incomplete"),
     }
 }
 
@@ -196,7 +194,7 @@ pub(crate) fn reported(mutant: &MutantResult) -> Option<String> {
 }
 
 /// Returns the tone of the worst unexpected result.
-pub(super) fn worst_tone<'a>(mutants: impl Iterator<Item = &'a MutantResult>) -> &'static str {
+pub(super) fn worst_tone<'a>(mutants: impl Iterator<Item = &'a MutantResult>) -> Tone {
     worst(mutants.filter(|mutant| !mutant.foreseen).map(|mutant| outcome(mutant).tone))
 }
 

@@ -94,7 +94,7 @@ impl Search {
         }
         match test.accepted.check(&self.tally.gaps(test)) {
             Ok(lines) => coverage.reservations = lines,
-            Err(Refusal { verdict, text }) => {
+            Err(Refusal { verdict, text, .. }) => {
                 return Err(format!("The `Nodes` test is {}: {text}\nIt had {coverage}", verdict.name()));
             }
         }
