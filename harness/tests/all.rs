@@ -3,6 +3,7 @@
 mod answers;
 mod asymmetric_mutants;
 mod boundary;
+mod child;
 mod common;
 mod drivers;
 mod engines_agree;

@@ -1,18 +1,14 @@
 //! Models that give the same answer in another order each time, or states that are not equal to themselves.
 
-use proofmark_harness::check::{Counterexample, Cut, Finding, Options, Outcome, check};
+use crate::common::{Toy, property, violation};
+use proofmark_harness::check::{Cut, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Describe, Fairness, Formula, Model, Plain, Property, Strength, Temporal, Value};
 use std::collections::{HashMap, HashSet};
-use std::hash::{Hash, Hasher};
+use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 use std::sync::Arc;
 
 fn searched<D: Describe>(model: D, threads: usize) -> Outcome {
     check(&Arc::new(model), |_| true, &Options { threads, ..Options::default() }, &()).expect("it can be checked")
-}
-
-fn violation<'a>(outcome: &'a Outcome, name: &str) -> &'a Counterexample {
-    let property = outcome.properties.iter().find(|property| property.name == name).expect("the property is judged");
-    property.counterexample().unwrap_or_else(|| panic!("{name} is not violated: {outcome:?}"))
 }
 
 /// Jobs that are done twice each. The open ones are collected in a `HashSet`, which lists them in another order each
@@ -162,119 +158,47 @@ impl Hash for Mean {
     }
 }
 
-struct Sensor;
-
-impl Model for Sensor {
-    type State = Mean;
-    type Action = f64;
-
-    fn init_states(&self) -> Vec<Mean> {
-        vec![Mean(1.0)]
-    }
-
-    fn actions(&self, _: &Mean, actions: &mut Vec<f64>) {
-        actions.extend([0.0, 1.0]);
-    }
-
-    fn next_state(&self, mean: &Mean, count: f64) -> Option<Mean> {
-        Some(Mean(mean.0 * 0.0 / count))
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::always("the mean is a number", |_, mean: &Mean| !mean.0.is_nan()),
-            Property::eventually("the mean is two", |_, mean: &Mean| mean.0 > 1.5),
-        ]
-    }
-}
-
 /// A NaN is not equal to itself. Its hash tells that a step leads back to the same state.
 #[test]
 fn a_state_that_is_not_equal_to_itself_is_judged() {
-    let outcome = searched(Plain(Sensor), 1);
+    let sensor = Toy::new(Mean(1.0), |_| vec![0.0, 1.0], |mean, count: f64| Some(Mean(mean.0 * 0.0 / count)))
+        .always("the mean is a number", |_, mean| !mean.0.is_nan())
+        .eventually("the mean is two", |_, mean| mean.0 > 1.5);
+    let outcome = searched(Plain(sensor), 1);
     assert_eq!((outcome.cut.clone(), outcome.distinct), (None, 3));
     assert_eq!(violation(&outcome, "the mean is a number").steps.len(), 2);
     assert!(violation(&outcome, "the mean is two").back_to.is_some());
 }
 
-/// A model with random steps, whose counterexamples cannot be reproduced.
-struct Random;
-
-impl Model for Random {
-    type State = u64;
-    type Action = ();
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u64, actions: &mut Vec<()>) {
-        actions.push(());
-    }
-
-    fn next_state(&self, _: &u64, (): ()) -> Option<u64> {
-        Some(std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 0))
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("small", |_, &number| number < 10)]
-    }
-}
-
+/// The steps are random, so no counterexample can be reproduced.
 #[test]
 #[should_panic(expected = "the model gives different results for the same state")]
 fn a_model_that_is_no_function_gets_no_verdict() {
-    searched(Plain(Random), 1);
+    let random = Toy::new(0, |_| vec![0], |_, seed: u64| Some(RandomState::new().hash_one(seed)));
+    searched(Plain(random.always("small", |_, &number| number < 10)), 1);
 }
 
 /// Counts up for ever, within a boundary.
-struct Up {
-    end: i64,
-}
-
-impl Model for Up {
-    type State = i64;
-    type Action = i64;
-
-    fn init_states(&self) -> Vec<i64> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &i64, actions: &mut Vec<i64>) {
-        actions.extend([1, 2]);
-    }
-
-    fn next_state(&self, state: &i64, step: i64) -> Option<i64> {
-        Some(state + step)
-    }
-
-    fn within_boundary(&self, state: &i64) -> bool {
-        *state < self.end
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::eventually("falls below zero", |_, state| *state < 0),
-            Property::eventually("passes three", |_, state| *state > 3),
-        ]
-    }
+fn up_to(end: i64) -> Plain<Toy<i64, i64>> {
+    let toy = Toy::new(0, |_| vec![1, 2], |state, step| Some(state + step)).within(move |&state| state < end);
+    Plain(toy.eventually("falls below zero", |_, state| *state < 0).eventually("passes three", |_, state| *state > 3))
 }
 
 fn finding(outcome: &Outcome, name: &str) -> (Finding, Vec<(&'static str, u64)>) {
-    let property = outcome.properties.iter().find(|property| property.name == name).expect("the property is judged");
+    let property = property(outcome, name);
     (property.finding.clone(), property.witnessed.clone())
 }
 
 /// If every behaviour leaves the boundary, only its prefix within the boundary is known.
 #[test]
 fn a_liveness_property_that_nothing_tested_does_not_hold() {
-    let outcome = searched(Plain(Up { end: 6 }), 1);
+    let outcome = searched(up_to(6), 1);
     assert!(matches!(finding(&outcome, "falls below zero").0, Finding::Unmet));
     let (passes, witnessed) = finding(&outcome, "passes three");
     assert!(matches!(passes, Finding::Holds) && witnessed.is_empty(), "{witnessed:?}");
 
-    let (passes, witnessed) = finding(&searched(Plain(Up { end: 5 }), 1), "passes three");
+    let (passes, witnessed) = finding(&searched(up_to(5), 1), "passes three");
     assert!(matches!(passes, Finding::Holds));
     assert_eq!(witnessed, [("pending states", 4), ("pending states that lead out of the boundary", 1)]);
-    assert!(matches!(finding(&searched(Plain(Up { end: 4 }), 1), "passes three").0, Finding::Unmet));
+    assert!(matches!(finding(&searched(up_to(4), 1), "passes three").0, Finding::Unmet));
 }

@@ -1,20 +1,21 @@
 //! Drivers in a registry, through the whole command line. Each command runs in a child process, with a directory of its
 //! own.
 
+use crate::child;
 use proofmark_harness::corpus::{self, PinnedResult};
 use proofmark_harness::explore::ExplorerState;
 use proofmark_harness::explore::view::{AskedRun, StartView};
 use proofmark_harness::registry::Registry;
+use proofmark_harness::replay;
 use proofmark_harness::store::Store;
 use proofmark_harness::testing::{drive, driver::Driver};
-use proofmark_harness::{cli, replay};
+use proofmark_test_support::assert_contains;
 use serde_json::{Value, json};
 use stateright::{Model, Property};
-use std::process::{self, Command, ExitCode};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
-use std::{env, fs, thread};
+use std::{fs, thread};
 
 /// Counts up to `limit`, and claims to stay below `claim`.
 struct Counter {
@@ -109,15 +110,11 @@ struct Project(tempfile::TempDir);
 impl Project {
     /// Returns a new directory. In a child process, it runs the command instead, and does not return.
     fn new() -> Self {
-        if let (Ok(version), Ok(command)) = (env::var(VERSION), env::var(COMMAND)) {
-            // This ends the line that libtest may have begun.
-            println!();
+        if let Some((version, command)) = child::command() {
             if command == "test" {
                 broken().assert_ok();
             }
-            let arguments: Vec<_> = ["program"].into_iter().chain(command.split(' ')).collect();
-            let code = cli::main_with_arguments(registry(&version), &arguments);
-            process::exit((0..=u8::MAX).find(|number| ExitCode::from(*number) == code).unwrap().into());
+            child::serve(registry(&version), &command);
         }
         Self(tempfile::tempdir().unwrap())
     }
@@ -125,15 +122,7 @@ impl Project {
     /// Runs a command that must end with this code, and returns both its outputs.
     #[track_caller]
     fn run(&self, version: &str, command: &str, code: i32) -> String {
-        let output = Command::new(env::current_exe().unwrap())
-            .args([thread::current().name().unwrap(), "--exact", "--nocapture"])
-            .envs([(VERSION, version), (COMMAND, command), ("GITHUB_STEP_SUMMARY", "summary.md"), ("NO_COLOR", "1")])
-            .current_dir(&self.0)
-            .output()
-            .unwrap();
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert_eq!(output.status.code(), Some(code), "{command}: {text}");
-        text
+        child::run(self.0.path(), version, command, code)
     }
 
     /// Returns the last line of JSON that a command prints.
@@ -149,16 +138,6 @@ impl Project {
 
     fn store(&self) -> Store {
         Store::within(self.0.path())
-    }
-}
-
-const VERSION: &str = "DRIVERS_VERSION";
-const COMMAND: &str = "DRIVERS_COMMAND";
-
-#[track_caller]
-fn assert_contains(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part:?} is missing in:\n{text}");
     }
 }
 

@@ -1,9 +1,9 @@
 //! Models on which Stateright's checker is wrong, with the results of both checkers.
 
-use crate::common::{Graph, check_all, one_thread, property, verdict_of};
+use crate::common::{Graph, Toy, check_all, one_thread, property, verdict_of, violation};
 use proofmark_check::panics::catch;
 use proofmark_harness::check::{Cut, Engine, Finding, Options, Outcome, check};
-use proofmark_vocabulary::{Describe, Model, Plain, Property, Value};
+use proofmark_vocabulary::{Adapted, Describe, Model, Plain, Property, Value};
 use stateright::{Checker, Representative};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ fn reaches_nine() -> Vec<Property<Graph>> {
 fn shown(model: &Graph) -> (Vec<u32>, Option<usize>) {
     let outcome = check_all(&Plain(model.clone()), &one_thread());
     assert_eq!(outcome.cut, None);
-    let found = property(&outcome, "reaches 9").counterexample().expect("a counterexample");
+    let found = violation(&outcome, "reaches 9");
     let state = |value: &Value| match value {
         Value::Text(text) => text.parse().expect("a state is a number"),
         _ => panic!("a plain model's state is its text"),
@@ -45,42 +45,22 @@ fn eventually_is_false_at_a_join() {
     assert_eq!(shown(&model), (vec![0, 1, 5], Some(2)));
 }
 
-/// Counts for ever, or up to a bound, and goes wrong late. With several branches, the numbers of a tree.
-#[derive(Clone)]
-struct Counter {
-    branches: u64,
-    wrong: u64,
-    end: u64,
-    /// Duration of a step.
-    pause: Duration,
+/// Counts up to `end`, and goes wrong late. With several branches, the numbers of a tree. A step takes `pause`.
+fn counter(branches: u64, end: u64, pause: Duration) -> Toy<u64, u64> {
+    let step = move |state: &u64, branch| {
+        std::thread::sleep(pause);
+        Some(state * branches + 1 + branch)
+    };
+    Toy::new(0, move |&state| (0..branches).filter(|_| state < end).collect(), step)
+        .always("right", |_, &state| state != 1 << 40)
 }
 
-impl Model for Counter {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, &state: &u64, actions: &mut Vec<u64>) {
-        actions.extend((0..self.branches).filter(|_| state < self.end));
-    }
-
-    fn next_state(&self, state: &u64, branch: u64) -> Option<u64> {
-        std::thread::sleep(self.pause);
-        Some(state * self.branches + 1 + branch)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("right", |counter: &Self, &state| state != counter.wrong)]
-    }
+fn endless() -> Toy<u64, u64> {
+    counter(1, u64::MAX, Duration::ZERO)
 }
-
-const COUNTER: Counter = Counter { branches: 1, wrong: 1 << 30, end: u64::MAX, pause: Duration::ZERO };
 
 /// Both engines of ours say that they do not know.
-fn assert_incomplete(model: &Counter, options: &Options, cut: &Cut) {
+fn assert_incomplete(model: &Toy<u64, u64>, options: &Options, cut: &Cut) {
     for engine in [Engine::Native, Engine::Stateright] {
         let outcome = check_all(&Plain(model.clone()), &Options { engine, ..options.clone() });
         assert_eq!(outcome.cut.as_ref(), Some(cut), "{engine:?}");
@@ -90,35 +70,32 @@ fn assert_incomplete(model: &Counter, options: &Options, cut: &Cut) {
 
 #[test]
 fn a_violation_beyond_the_depth_is_unknown() {
-    COUNTER.checker().target_max_depth(10).spawn_bfs().join().assert_properties();
+    endless().checker().target_max_depth(10).spawn_bfs().join().assert_properties();
 
-    assert_incomplete(&COUNTER, &Options { max_depth: Some(10), ..one_thread() }, &Cut::Depth(10));
+    assert_incomplete(&endless(), &Options { max_depth: Some(10), ..one_thread() }, &Cut::Depth(10));
 }
 
 #[test]
 fn a_violation_beyond_the_count_is_unknown() {
-    COUNTER.checker().target_state_count(10).spawn_bfs().join().assert_properties();
+    endless().checker().target_state_count(10).spawn_bfs().join().assert_properties();
 
-    assert_incomplete(&COUNTER, &Options { max_states: Some(10), ..one_thread() }, &Cut::States(10));
+    assert_incomplete(&endless(), &Options { max_states: Some(10), ..one_thread() }, &Cut::States(10));
 }
 
 #[test]
 fn a_violation_beyond_the_timeout_is_unknown() {
-    let model = Counter { branches: 2, wrong: 1 << 40, pause: Duration::from_micros(10), ..COUNTER };
+    let model = counter(2, u64::MAX, Duration::from_micros(10));
     let timeout = Duration::from_millis(100);
     model.clone().checker().threads(2).timeout(timeout).spawn_bfs().join().assert_properties();
 
-    assert_incomplete(
-        &model,
-        &Options { threads: 2, timeout: Some(timeout), ..Options::default() },
-        &Cut::Timeout(timeout),
-    );
+    let options = Options { threads: 2, timeout: Some(timeout), ..Options::default() };
+    assert_incomplete(&model, &options, &Cut::Timeout(timeout));
 }
 
 /// Stateright's one thread never asks whether the time is up: it asks only when it shares work.
 #[test]
 fn a_timeout_ends_a_search_by_one_thread() {
-    let model = Counter { branches: 1, wrong: 1 << 40, end: 1500, pause: Duration::from_micros(200) };
+    let model = counter(1, 1500, Duration::from_micros(200));
     let timeout = Duration::from_millis(20);
     let started = Instant::now();
     let theirs = model.clone().checker().threads(1).timeout(timeout).spawn_bfs().join();
@@ -133,10 +110,6 @@ fn a_timeout_ends_a_search_by_one_thread() {
     assert_eq!(verdict_of(&outcome, "right"), "unknown");
 }
 
-/// Processes that each go from 0 to 2, none unlike another.
-#[derive(Clone)]
-struct Alike;
-
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Places([u8; 4]);
 
@@ -148,76 +121,41 @@ impl Representative for Places {
     }
 }
 
-impl Model for Alike {
-    type State = Places;
-    type Action = usize;
-
-    fn init_states(&self) -> Vec<Places> {
-        vec![Places([0; 4])]
-    }
-
-    fn actions(&self, _: &Places, actions: &mut Vec<usize>) {
-        actions.extend(0..4);
-    }
-
-    fn next_state(&self, &Places(mut places): &Places, process: usize) -> Option<Places> {
+/// Returns processes that each go from 0 to 2, none unlike another.
+fn alike() -> Toy<Places, usize> {
+    let advance = |&Places(mut places): &Places, process: usize| {
         places[process] += 1;
         (places[process] < 3).then_some(Places(places))
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::always("not all at the end", |_, &Places(places)| places != [2; 4]),
-            Property::always("in range", |_, &Places(places)| places.iter().all(|&place| place < 3)),
-        ]
-    }
-}
-
-impl Describe for Alike {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Advance"]
-    }
-
-    fn action_kind(&self, _: &usize) -> usize {
-        0
-    }
-
-    fn action_in_words(&self, process: &usize) -> String {
-        format!("process {process} advances")
-    }
-
-    fn value(&self, state: &Places) -> Value {
-        Value::list(state.0)
-    }
-
-    fn canonical(&self, state: &Places) -> Option<Places> {
-        Some(state.representative())
-    }
+    };
+    Toy::new(Places([0; 4]), |_| (0..4).collect(), advance)
+        .always("not all at the end", |_, &Places(places)| places != [2; 4])
+        .always("in range", |_, &Places(places)| places.iter().all(|&place| place < 3))
 }
 
 /// Three places for four processes: 81 states, and 15 orbits, one for each way to say how many are where.
 #[test]
 fn symmetry_holds_under_breadth_first() {
-    assert_eq!(Alike.checker().symmetry().spawn_bfs().join().unique_state_count(), 81);
-    assert_eq!(Alike.checker().symmetry().spawn_dfs().join().unique_state_count(), 15);
+    assert_eq!(alike().checker().symmetry().spawn_bfs().join().unique_state_count(), 81);
+    assert_eq!(alike().checker().symmetry().spawn_dfs().join().unique_state_count(), 15);
 
+    let model = Arc::new(Adapted::new(alike()).symmetric());
     for threads in [1, 2] {
         let options = Options { symmetry: true, threads, ..Options::default() };
-        let outcome = check_all(&Alike, &options);
+        let outcome = check(&model, |_| true, &options, &()).unwrap();
         assert_eq!((outcome.distinct, outcome.depth, outcome.cut.clone()), (15, 9, None));
         // A counterexample is a path of the model itself, not of representatives.
-        let found = property(&outcome, "not all at the end").counterexample().expect("a counterexample").clone();
+        let found = violation(&outcome, "not all at the end");
         let mut state = Places([0; 4]);
         for step in &found.steps[1..] {
-            let mut next = (0..4).filter(|process| step.action == Some(Alike.action_in_words(process)));
-            state = Alike.next_state(&state, next.next_back().expect("a process")).expect("a step");
-            assert_eq!(step.state, Alike.value(&state));
+            let mut next = (0..4).filter(|process| step.action == Some(model.action_in_words(process)));
+            state = model.next_state(&state, next.next_back().expect("a process")).expect("a step");
+            assert_eq!(step.state, model.value(&state));
         }
         assert_eq!((state, found.steps.len()), (Places([2; 4]), 9));
     }
-    assert_eq!(check_all(&Alike, &one_thread()).distinct, 81);
+    assert_eq!(check(&model, |_| true, &one_thread(), &()).unwrap().distinct, 81);
     let refused = Options { symmetry: true, engine: Engine::Stateright, ..one_thread() };
-    assert!(check(&Arc::new(Alike), |_| true, &refused, &()).is_err());
+    assert!(check(&model, |_| true, &refused, &()).is_err());
 }
 
 /// Symmetry reduction loses the identities of processes, so it cannot judge liveness; and some models have no symmetry.
@@ -228,56 +166,12 @@ fn symmetry_is_refused_where_it_is_unsound() {
     let refused = check(&Arc::new(model), |_| true, &options, &()).unwrap_err();
     assert!(refused.contains("no symmetry"), "{refused}");
 
-    let refused = check(&Arc::new(Ends(Alike)), |_| true, &options, &()).unwrap_err();
+    let ends = alike().eventually("ends", |_, &Places(places)| places == [2; 4]);
+    let ends = Arc::new(Adapted::new(ends).symmetric());
+    let refused = check(&ends, |_| true, &options, &()).unwrap_err();
     assert!(refused.contains("ends"), "{refused}");
-    let chosen = check(&Arc::new(Ends(Alike)), |name| name != "ends", &options, &()).expect("no liveness property");
+    let chosen = check(&ends, |name| name != "ends", &options, &()).expect("no liveness property");
     assert_eq!(chosen.distinct, 15);
-}
-
-/// The same with a liveness property.
-struct Ends(Alike);
-
-impl Model for Ends {
-    type State = Places;
-    type Action = usize;
-
-    fn init_states(&self) -> Vec<Places> {
-        self.0.init_states()
-    }
-
-    fn actions(&self, state: &Places, actions: &mut Vec<usize>) {
-        self.0.actions(state, actions);
-    }
-
-    fn next_state(&self, state: &Places, action: usize) -> Option<Places> {
-        self.0.next_state(state, action)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::eventually("ends", |_, &Places(places)| places == [2; 4])]
-    }
-}
-
-impl Describe for Ends {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        self.0.action_kinds()
-    }
-
-    fn action_kind(&self, action: &usize) -> usize {
-        self.0.action_kind(action)
-    }
-
-    fn action_in_words(&self, action: &usize) -> String {
-        self.0.action_in_words(action)
-    }
-
-    fn value(&self, state: &Places) -> Value {
-        self.0.value(state)
-    }
-
-    fn canonical(&self, state: &Places) -> Option<Places> {
-        self.0.canonical(state)
-    }
 }
 
 /// A model that is no function of its state, one way or another.
@@ -371,30 +265,6 @@ fn a_model_that_is_no_function_gets_no_verdict() {
     }
 }
 
-/// Reaches the state 1 only the first time that it is asked.
-struct Fleeting(AtomicU64);
-
-impl Model for Fleeting {
-    type State = u64;
-    type Action = ();
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, &state: &u64, actions: &mut Vec<()>) {
-        actions.extend((state == 0).then_some(()));
-    }
-
-    fn next_state(&self, _: &u64, (): ()) -> Option<u64> {
-        Some(self.0.fetch_add(1, Relaxed).min(1) + 1)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("never 1", |_, &state| state != 1)]
-    }
-}
-
 /// Returns whether a check ends without a verdict because the model is not deterministic.
 fn has_no_verdict(model: impl Describe, engine: Engine) -> bool {
     let ended = catch(|| check(&Arc::new(model), |_| true, &Options { engine, ..one_thread() }, &()));
@@ -405,7 +275,11 @@ fn has_no_verdict(model: impl Describe, engine: Engine) -> bool {
 #[test]
 fn a_state_that_is_not_found_again_is_no_verdict() {
     for engine in [Engine::Native, Engine::Stateright] {
-        assert!(has_no_verdict(Plain(Fleeting(AtomicU64::new(0))), engine), "{engine:?}");
+        // It reaches the state 1 only the first time that it is asked.
+        let calls = AtomicU64::new(0);
+        let step = move |_: &u64, _: u64| Some(calls.fetch_add(1, Relaxed).min(1) + 1);
+        let model = Toy::new(0, |&state| if state == 0 { vec![0] } else { Vec::new() }, step);
+        assert!(has_no_verdict(Plain(model.always("never 1", |_, &state| state != 1)), engine), "{engine:?}");
     }
 }
 
@@ -444,47 +318,22 @@ fn a_violation_that_is_not_found_again_is_no_verdict() {
 }
 
 /// Reaches 3 through 1, or through 2, which is beyond its boundary. It lists these in reverse on one call.
-struct Detour {
-    reversed_call: u64,
-    calls: AtomicU64,
-}
-
-impl Model for Detour {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, state: &u64, actions: &mut Vec<u64>) {
-        match state {
-            0 if self.calls.fetch_add(1, Relaxed) == self.reversed_call => actions.extend([2, 1]),
-            0 => actions.extend([1, 2]),
-            1 | 2 => actions.push(3),
-            _ => {}
-        }
-    }
-
-    fn next_state(&self, _: &u64, to: u64) -> Option<u64> {
-        Some(to)
-    }
-
-    fn within_boundary(&self, &state: &u64) -> bool {
-        state != 2
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("never 3", |_, &state| state != 3)]
-    }
+fn detour(reversed_call: u64) -> Toy<u64, u64> {
+    let calls = AtomicU64::new(0);
+    let actions = move |state: &u64| match state {
+        0 if calls.fetch_add(1, Relaxed) == reversed_call => vec![2, 1],
+        0 => vec![1, 2],
+        1 | 2 => vec![3],
+        _ => Vec::new(),
+    };
+    Toy::new(0, actions, |_, to| Some(to)).within(|&state| state != 2).always("never 3", |_, &state| state != 3)
 }
 
 #[test]
 fn a_trace_stays_within_the_boundary_whenever_the_order_of_actions_changes() {
     for engine in [Engine::Native, Engine::Stateright] {
         for reversed_call in 0..8 {
-            let model = Arc::new(Plain(Detour { reversed_call, calls: AtomicU64::new(0) }));
-            let outcome = check(&model, |_| true, &Options { engine, ..one_thread() }, &()).unwrap();
+            let outcome = check_all(&Plain(detour(reversed_call)), &Options { engine, ..one_thread() });
             assert_eq!(actions(&outcome, "never 3"), ["1", "3"], "{engine:?}, call {reversed_call}");
         }
     }
@@ -492,41 +341,19 @@ fn a_trace_stays_within_the_boundary_whenever_the_order_of_actions_changes() {
 
 /// Returns the actions of a property's counterexample.
 fn actions<'a>(outcome: &'a Outcome, name: &str) -> Vec<&'a str> {
-    let steps = &property(outcome, name).counterexample().expect("a counterexample").steps;
-    steps.iter().filter_map(|step| step.action.as_deref()).collect()
-}
-
-/// Adds 1 to 20, of which only 7 and 9 are enabled. It lists them in another order each time.
-struct Rotating(AtomicU64);
-
-impl Model for Rotating {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u64, actions: &mut Vec<u64>) {
-        let first = self.0.fetch_add(1, Relaxed);
-        actions.extend((first..first + 20).map(|by| by % 20 + 1));
-    }
-
-    fn next_state(&self, &sum: &u64, by: u64) -> Option<u64> {
-        (sum < 40 && matches!(by, 7 | 9)).then_some(sum + by)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("never 27", |_, &sum| sum != 27)]
-    }
+    violation(outcome, name).steps.iter().filter_map(|step| step.action.as_deref()).collect()
 }
 
 /// Stateright rebuilds a trace from the indices of its actions.
 #[test]
 fn both_engines_show_the_trace_of_a_model_whose_actions_change_their_order() {
     for engine in [Engine::Native, Engine::Stateright] {
-        let model = Arc::new(Plain(Rotating(AtomicU64::new(0))));
-        let outcome = check(&model, |_| true, &Options { engine, ..one_thread() }, &()).unwrap();
+        // It adds 1 to 20, of which only 7 and 9 are enabled, and lists them in another order each time.
+        let calls = AtomicU64::new(0);
+        let rotating = move |_: &u64| (calls.fetch_add(1, Relaxed)..).take(20).map(|by| by % 20 + 1).collect();
+        let model = Toy::new(0, rotating, |&sum, by: u64| (sum < 40 && matches!(by, 7 | 9)).then_some(sum + by));
+        let model = Plain(model.always("never 27", |_, &sum| sum != 27));
+        let outcome = check_all(&model, &Options { engine, ..one_thread() });
         assert_eq!(actions(&outcome, "never 27"), ["9", "9", "9"], "{engine:?}");
     }
 }

@@ -1,11 +1,13 @@
 //! A search that was cut says so, never says more than it knows, and still tells the violations that it saw.
 
 use crate::common::random::{graphs, of_behaviours, of_states_and_steps};
-use crate::common::{Claim, Graph, NAMES, check_all, check_watched, naive, one_thread, property, verdict_of};
+use crate::common::{Claim, Graph, NAMES, Toy, check_all, check_watched, naive, one_thread, property, verdict_of};
 use proofmark_harness::check::{Cut, Engine, Options, Outcome, Progress, Watch, check};
 use proofmark_harness::memory;
-use proofmark_vocabulary::{Describe, Formula, Model, Plain, Property, Temporal, Value};
+use proofmark_vocabulary::Plain;
 use proptest::prelude::*;
+use stateright::Expectation;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
@@ -73,7 +75,8 @@ fn assert_honest(graph: &Graph, outcome: &Outcome, limit: Limit) -> Result<(), T
     }
     let seen: Vec<_> = explored.order.iter().take(outcome.distinct as usize).copied().collect();
     for (name, claim) in NAMES.into_iter().zip(&graph.claims) {
-        let is_of_behaviours = claim_is_of_behaviours(claim);
+        let is_of_behaviours =
+            !matches!(claim, Claim::Always(_) | Claim::Can(_) | Claim::Step { .. } | Claim::Refines(_));
         let evidence = if is_of_behaviours {
             naive::nearest_violation(graph, &explored, claim)
         } else {
@@ -106,10 +109,6 @@ fn assert_honest(graph: &Graph, outcome: &Outcome, limit: Limit) -> Result<(), T
         }
     }
     Ok(())
-}
-
-fn claim_is_of_behaviours(claim: &Claim) -> bool {
-    !matches!(claim, Claim::Always(_) | Claim::Can(_) | Claim::Step { .. } | Claim::Refines(_))
 }
 
 proptest! {
@@ -161,41 +160,18 @@ fn a_state_whose_successors_were_cut_is_no_end() {
     assert_eq!([NAMES[0], NAMES[1]].map(|name| verdict_of(&outcome, name)), ["unknown", "unknown"]);
 }
 
-/// A tree without end. It goes wrong at some states, and panics at one.
-#[derive(Clone)]
-struct Endless {
-    branches: u64,
-    panics_at: u64,
+/// Returns a tree without end. It goes wrong at some states, and panics from one on.
+fn endless(panics_at: u64) -> Plain<Toy<u64, u64>> {
+    let step = move |&state: &u64, branch| {
+        assert!(state < panics_at, "a mistake in the model, made by a test");
+        Some(state.wrapping_mul(2) + 1 + branch)
+    };
+    let tree = Toy::new(0, |_| vec![0, 1], step)
+        .always("below 10", |_, &state| state < 10)
+        .always("below 100", |_, &state| state < 100)
+        .always("not that", |_, &state| state != u64::MAX - 1);
+    Plain(tree.property(Expectation::Sometimes, "seven", |_, &state| state == 7))
 }
-
-impl Model for Endless {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u64, actions: &mut Vec<u64>) {
-        actions.extend(0..self.branches);
-    }
-
-    fn next_state(&self, state: &u64, branch: u64) -> Option<u64> {
-        assert!(*state < self.panics_at, "a mistake in the model, made by a test");
-        Some(state.wrapping_mul(self.branches) + 1 + branch)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![
-            Property::always("below 10", |_, &state| state < 10),
-            Property::always("below 100", |_, &state| state < 100),
-            Property::always("not that", |_, &state| state != u64::MAX - 1),
-            Property::sometimes("seven", |_, &state| state == 7),
-        ]
-    }
-}
-
-const ENDLESS: Endless = Endless { branches: 2, panics_at: u64::MAX };
 
 fn verdicts(outcome: &Outcome) -> Vec<&'static str> {
     ["below 10", "below 100", "not that", "seven"].map(|name| verdict_of(outcome, name)).to_vec()
@@ -212,7 +188,7 @@ fn with_growing_limit<T>(search: impl Fn(u32) -> Option<T>) -> T {
 fn a_search_without_end_is_ended_by_time_by_memory_and_by_the_user() {
     for (engine, threads) in [(Engine::Native, 1), (Engine::Native, 2), (Engine::Stateright, 2)] {
         let options = Options { engine, threads, timeout: Some(HANG), ..Options::default() };
-        let model = Plain(ENDLESS);
+        let model = endless(u64::MAX);
         let has_judged_the_first_states = |outcome: &Outcome| outcome.distinct > 10_000;
         let in_time = with_growing_limit(|factor| {
             let timeout = Duration::from_millis(20) * factor;
@@ -236,78 +212,37 @@ fn a_search_without_end_is_ended_by_time_by_memory_and_by_the_user() {
         assert_eq!(interrupted.cut, Some(Cut::Interrupted), "{engine:?}");
 
         for outcome in [in_time, in_memory] {
-            assert_eq!(
-                verdicts(&outcome),
-                ["violated", "violated", "unknown", "holds"],
-                "{engine:?} {:?}",
-                outcome.cut
-            );
+            let expected = ["violated", "violated", "unknown", "holds"];
+            assert_eq!(verdicts(&outcome), expected, "{engine:?} {:?}", outcome.cut);
         }
         assert_eq!(verdicts(&interrupted)[2], "unknown");
     }
 }
 
-/// A ring with a liveness property, large enough that judging it takes a while.
-#[derive(Clone)]
-struct Ring(u32);
-
-impl Model for Ring {
-    type State = u32;
-    type Action = u32;
-
-    fn init_states(&self) -> Vec<u32> {
-        vec![0]
-    }
-
-    fn actions(&self, _: &u32, actions: &mut Vec<u32>) {
-        actions.extend([1, 7, 0]);
-    }
-
-    fn next_state(&self, state: &u32, by: u32) -> Option<u32> {
-        Some((state + by) % self.0)
-    }
-}
-
-impl Describe for Ring {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn action_kind(&self, _: &u32) -> usize {
-        0
-    }
-
-    fn action_in_words(&self, by: &u32) -> String {
-        format!("goes on by {by}")
-    }
-
-    fn value(&self, &state: &u32) -> Value {
-        state.into()
-    }
-
-    fn temporal(&self) -> Vec<Temporal<Self>> {
-        vec![
-            Temporal::always("in range", |ring: &Self, &state| state < ring.0),
-            Temporal { name: "passes 5", formula: Formula::Inevitable(Box::new(|_, &state| state == 5)) },
-            Temporal::always_can("returns", |_, &state| state == 0, None),
-            Temporal::eventually_always("settles", |_, &state| state == 0, Vec::new()),
-        ]
-    }
+/// Returns a ring with liveness properties, large enough that judging them takes a while.
+fn ring(states: u32) -> Graph {
+    let edges: Vec<_> = (0..states).flat_map(|state| [1, 7, 0].map(|by| (state, (state + by) % states))).collect();
+    // The marks 0, 1 and 2 are those of all states, of the state 5, and of the initial one.
+    let marks = (0..states).map(|state| 1 | u8::from(state == 5) << 1 | u8::from(state == 0) << 2).collect();
+    let claims =
+        vec![Claim::Always(0), Claim::Inevitable(1), Claim::AlwaysCan(2, None), Claim::EventuallyAlways(2, Vec::new())];
+    Graph { marks, claims, ..Graph::of(&edges, Vec::new) }
 }
 
 #[test]
 fn judging_behaviours_is_ended_too() {
-    let ring = Ring(20_000);
+    let ring = ring(20_000);
+    let [in_range, passes_5, returns, settles, ..] = NAMES;
     let watch = Impatient { patience: u64::MAX / 2, phase: Some("liveness"), ..Impatient::default() };
     let outcome = check_watched(&ring, &one_thread(), &watch);
     assert_eq!(outcome.cut, Some(Cut::Interrupted));
     assert_eq!(outcome.distinct, 20_000);
-    for (name, verdict) in [("in range", "holds"), ("passes 5", "unknown"), ("returns", "unknown")] {
+    for (name, verdict) in [(in_range, "holds"), (passes_5, "unknown"), (returns, "unknown")] {
         assert_eq!(verdict_of(&outcome, name), verdict, "{name}");
     }
     let whole = check_all(&ring, &one_thread());
     assert_eq!(whole.cut, None);
-    for (name, verdict) in [("passes 5", "violated"), ("returns", "holds"), ("settles", "violated")] {
+    for (name, verdict) in [(passes_5, "violated"), (returns, "holds"), (settles, "violated")] {
         assert_eq!(verdict_of(&whole, name), verdict, "{name}");
     }
 }
@@ -328,12 +263,12 @@ fn a_fail_fast_search_ends_at_the_first_failure_that_is_not_tolerated() {
     let options = Options { fail_fast: true, timeout: Some(HANG), ..one_thread() };
     for engine in [Engine::Native, Engine::Stateright] {
         let options = Options { engine, ..options.clone() };
-        let first = check_all(&Plain(ENDLESS), &options);
+        let first = check_all(&endless(u64::MAX), &options);
         assert_eq!(first.cut, Some(Cut::FirstViolation), "{engine:?}");
         assert_eq!((verdicts(&first)[0], verdicts(&first)[2]), ("violated", "unknown"), "{engine:?}");
 
         let tolerant = Options { tolerated: vec!["below 10".into()], ..options };
-        let second = check_all(&Plain(ENDLESS), &tolerant);
+        let second = check_all(&endless(u64::MAX), &tolerant);
         assert_eq!(second.cut, Some(Cut::FirstViolation), "{engine:?}");
         assert_eq!(verdicts(&second), ["violated", "violated", "unknown", "holds"], "{engine:?}");
     }
@@ -341,12 +276,12 @@ fn a_fail_fast_search_ends_at_the_first_failure_that_is_not_tolerated() {
 
 #[test]
 fn a_model_that_panics_is_heard() {
-    let model = Arc::new(Plain(Endless { panics_at: 5_000, ..ENDLESS }));
+    let model = Arc::new(endless(5_000));
     for (engine, threads) in
         [(Engine::Native, 1), (Engine::Native, 3), (Engine::Stateright, 1), (Engine::Stateright, 3)]
     {
         let options = Options { engine, threads, ..Options::default() };
-        let panic = std::panic::catch_unwind(|| check(&model, |_| true, &options, &())).expect_err("a panic");
+        let panic = catch_unwind(AssertUnwindSafe(|| check(&model, |_| true, &options, &()))).expect_err("a panic");
         let words = panic.downcast_ref::<&str>().copied().or(panic.downcast_ref::<String>().map(String::as_str));
         // The native engine says first how to get there.
         let is_told = words.is_some_and(|words| words.ends_with("a mistake in the model, made by a test"));
@@ -354,41 +289,23 @@ fn a_model_that_panics_is_heard() {
     }
 }
 
-/// One state with so many successors that expanding it takes longer than there is time.
-#[derive(Clone, Default)]
-struct Broad {
-    steps: Arc<AtomicU64>,
-}
-
-impl Model for Broad {
-    type State = u64;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<u64> {
-        vec![0]
-    }
-
-    fn actions(&self, &state: &u64, actions: &mut Vec<u64>) {
-        actions.extend((1..400_000).filter(|_| state == 0));
-    }
-
-    fn next_state(&self, _: &u64, to: u64) -> Option<u64> {
-        self.steps.fetch_add(1, Relaxed);
-        std::thread::sleep(STEP);
-        Some(to)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("small", |_, &state| state < 1_000_000)]
-    }
-}
-
 #[test]
 fn a_state_of_many_successors_is_left_in_time() {
     let (timeout, steps, outcome) = with_growing_limit(|factor| {
-        let (model, timeout) = (Broad::default(), Duration::from_millis(20) * factor);
-        let outcome = check_all(&Plain(model.clone()), &Options { timeout: Some(timeout), ..one_thread() });
-        let steps = model.steps.load(Relaxed);
+        // Expanding the only state with successors takes longer than there is time.
+        let steps = Arc::new(AtomicU64::new(0));
+        let counted = Arc::clone(&steps);
+        let step = move |_: &u64, to: u64| {
+            counted.fetch_add(1, Relaxed);
+            std::thread::sleep(STEP);
+            Some(to)
+        };
+        let model = Toy::new(0, |&state| (1..400_000).filter(|_| state == 0).collect(), step);
+        let model = Plain(model.always("small", |_, &state| state < 1_000_000));
+
+        let timeout = Duration::from_millis(20) * factor;
+        let outcome = check_all(&model, &Options { timeout: Some(timeout), ..one_thread() });
+        let steps = steps.load(Relaxed);
         (steps > 0).then_some((timeout, steps, outcome))
     });
     assert_eq!(outcome.cut, Some(Cut::Timeout(timeout)));
@@ -397,7 +314,7 @@ fn a_state_of_many_successors_is_left_in_time() {
     assert!(u128::from(steps) <= timeout.as_micros() / STEP.as_micros() + 1_024, "{steps} steps in {timeout:?}");
 }
 
-/// The least duration of a step of [`Broad`].
+/// The least duration of a slow step.
 const STEP: Duration = Duration::from_micros(20);
 /// A time that only a search which ignores its other limits reaches.
 const HANG: Duration = Duration::from_mins(2);

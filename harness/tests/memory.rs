@@ -2,20 +2,14 @@
 
 mod common;
 
-use common::{check_all, one_thread};
-use proofmark_harness::check::{Cut, Options, check};
+use common::{Toy, check_all, one_thread};
+use proofmark_harness::check::{Cut, Options};
 use proofmark_harness::memory;
-use proofmark_vocabulary::{Model, Plain, Property};
+use proofmark_vocabulary::Plain;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
-
-/// A tree of large states, which counts how many bytes of them there are at once.
-#[derive(Clone)]
-struct Heavy {
-    held: Arc<Held>,
-}
 
 #[derive(Debug, Default)]
 struct Held {
@@ -60,25 +54,12 @@ impl Hash for Weight {
 
 const HEAVY: u64 = 1 << 18;
 
-impl Model for Heavy {
-    type State = Weight;
-    type Action = u64;
-
-    fn init_states(&self) -> Vec<Weight> {
-        vec![Weight::new(0, &self.held)]
-    }
-
-    fn actions(&self, _: &Weight, actions: &mut Vec<u64>) {
-        actions.extend(1..=60);
-    }
-
-    fn next_state(&self, state: &Weight, branch: u64) -> Option<Weight> {
-        Some(Weight::new(state.0.wrapping_mul(60) + branch, &self.held))
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("below the end", |_, state: &Weight| state.0 < u64::MAX)]
-    }
+/// Returns a tree of large states, and the count of how many bytes of them there are at once.
+fn heavy() -> (Plain<Toy<Weight, u64>>, Arc<Held>) {
+    let held = Arc::default();
+    let step = |state: &Weight, branch| Some(Weight::new(state.0.wrapping_mul(60) + branch, &state.2));
+    let tree = Toy::new(Weight::new(0, &held), |_| (1..=60).collect(), step);
+    (Plain(tree.always("below the end", |_, state| state.0 < u64::MAX)), held)
 }
 
 /// The memory is asked while a round is under way: the states of one round alone would be many times too large.
@@ -88,18 +69,18 @@ fn the_memory_is_not_exceeded_within_a_round() {
     // What an allocator keeps counts as occupied: whoever comes later has less.
     let limit = memory::resident() + ROOM;
     for threads in [8, 2, 1] {
-        let model = Plain(Heavy { held: Arc::default() });
+        let (model, held) = heavy();
         let options = Options { threads, memory: Some(limit), timeout: Some(Duration::from_mins(1)), ..one_thread() };
         let outcome = check_all(&model, &options);
         assert_eq!(outcome.cut, Some(Cut::Memory(limit)), "{threads}");
-        let most = model.0.held.most.load(Relaxed);
+        let most = held.most.load(Relaxed);
         assert!(most < ROOM + ROOM / 4, "{threads} threads held {} MiB", most >> 20);
     }
     // Here each thread holds all successors of its state at once, and they take a sixth of the room.
-    let model = Arc::new(Plain(Heavy { held: Arc::default() }));
+    let (model, held) = heavy();
     let limit = memory::resident() + ROOM;
     let options = Options { threads: 2, memory: Some(limit), depth_first: true, ..one_thread() };
-    assert_eq!(check(&model, |_| true, &options, &()).unwrap().cut, Some(Cut::Memory(limit)));
-    let most = model.0.held.most.load(Relaxed);
+    assert_eq!(check_all(&model, &options).cut, Some(Cut::Memory(limit)));
+    let most = held.most.load(Relaxed);
     assert!(most < 3 * ROOM, "the depth-first search held {} MiB", most >> 20);
 }

@@ -1,5 +1,6 @@
 //! Code and a model whose `Hash` omits their only variable, in clusters, traces, tests and the explorer.
 
+use crate::common::Toy;
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Time};
 use proofmark_engine::{Config, check};
 use proofmark_harness::check::{Compared, Options};
@@ -13,8 +14,7 @@ use proofmark_harness::store::Store;
 use proofmark_harness::testing;
 use proofmark_harness::verdict::Verdict;
 use proofmark_vocabulary::{
-    Adapted, Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Profile, Property,
-    PropertySet, Value,
+    Adapted, Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Property, Value,
 };
 use std::collections::HashSet;
 use std::convert::Infallible;
@@ -83,17 +83,7 @@ impl Catalogued for Counter {
     }
 
     fn bounds() -> Vec<Bound> {
-        let (constants, properties) = (Vec::new(), PropertySet::All);
-        vec![Bound {
-            name: "ci",
-            about: "",
-            profile: Profile::Ci,
-            constants,
-            properties,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        }]
+        Bound::from_rows(&[], "", &[BoundRow::new("ci")])
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
@@ -163,33 +153,11 @@ impl Protocol for Skipping {
     }
 }
 
-/// The counter as a plain model.
-struct Undescribed;
-
-impl Model for Undescribed {
-    type State = Count;
-    type Action = ();
-
-    fn init_states(&self) -> Vec<Count> {
-        Counter.init_states()
-    }
-
-    fn actions(&self, count: &Count, actions: &mut Vec<()>) {
-        Counter.actions(count, actions);
-    }
-
-    fn next_state(&self, count: &Count, (): ()) -> Option<Count> {
-        Counter.next_state(count, ())
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("below ten", |_, count: &Count| count.0 < 10)]
-    }
-}
-
 fn registry() -> Registry {
     let registry = Registry::new().model::<Counter>().system_entry(SystemEntry::of_protocol::<Skipping>());
-    registry.described("declared", "", || Adapted::new(Undescribed).hash_omits("the count"))
+    let plain = Toy::new(Count(0), |count| vec![(); usize::from(count.0 < 10)], |count, ()| Some(Count(count.0 + 1)))
+        .always("below ten", |_, count| count.0 < 10);
+    registry.described("declared", "", move || Adapted::new(plain.clone()).hash_omits("the count"))
 }
 
 /// The steps of a node are computed once for each node, which its hash does not identify.

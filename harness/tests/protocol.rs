@@ -3,17 +3,17 @@
 // The project is a program of its own, and each bug compiles its link again.
 #![allow(unreachable_pub, clippy::duplicate_mod)]
 
-use proofmark_harness::cli::main_with_arguments;
+use crate::child;
 use proofmark_harness::links::{Link, Plan};
 use proofmark_harness::node::{Never, NodeId, Time};
 use proofmark_harness::registry::Registry;
 use proofmark_harness::steps::{self, Cluster, Described, Envelope, Event, Node, PlainModel, Protocol, Run, Scenario};
 use proofmark_harness::testing::{Checks, conform_protocol};
 use proofmark_harness::vocabulary::{ConstantError, Constants, Temporal};
+use proofmark_test_support::assert_contains;
 use stateright::{Model, Property};
+use std::fs;
 use std::panic::catch_unwind;
-use std::process::{self, Command, ExitCode};
-use std::{env, fs, thread};
 use unchanged::link::PrimaryBackup;
 use unchanged::model::{Action, Design, State};
 use unchanged::replica::{BACKUP, Message, PRIMARY, Replica, Request};
@@ -314,6 +314,10 @@ fn the_tutorial_quotes_the_divergence() {
     for part in quoted.lines().flat_map(|line| line.split("...")) {
         assert!(said.contains(part.trim()), "check-code.md quotes `{part}`, but the output is:\n{said}");
     }
+
+    // The initial state has a line for each part of a node.
+    let mut initial = said.lines().take_while(|line| !line.contains("a client asks"));
+    assert!(initial.any(|line| line.split_whitespace().eq(["nodes[1].disk", "<<>>"])), "{said}");
 }
 
 #[test]
@@ -329,6 +333,10 @@ fn a_wrong_value_is_found_although_the_model_has_none() {
     assert!(said.contains("`linearizable`") && said.contains("the longest valid order:"), "{said}");
     let first = said.lines().skip_while(|line| !line.starts_with("  impossible")).nth(1).unwrap();
     assert!(first.starts_with("    Read {") && first.ends_with("value: 0 }"), "{said}");
+
+    // The history comes with its events and its seed.
+    assert_contains(&said, &["a client asks node 1: Read", "; it replies Value"]);
+    assert_contains(&said, &["`conform primary-backup --link client-histories --seed "]);
 }
 
 #[test]
@@ -338,33 +346,19 @@ fn a_reply_without_a_request_is_a_violation() {
 }
 
 #[test]
-fn a_reply_to_several_requests_is_refused_with_advice() {
-    let said = failure(conform_protocol::<Unnumbered<true>>);
-    assert!(said.contains("`Scenario::numbered`"), "{said}");
-}
-
-#[test]
 fn client_histories_are_optional() {
     conform_protocol::<Unnumbered<false>>();
 }
 
 #[test]
 fn a_link_that_the_system_lacks_is_refused() {
-    // The command line installs handlers for the whole process, so it runs in a child that has only this test.
-    if let Ok(systems) = env::var("SYSTEMS_TO_CONFORM") {
-        let registry = Registry::new().protocol::<Unnumbered<false>>();
-        assert_eq!(
-            main_with_arguments(registry, &["toy", "conform", &systems, "--link", "client-histories"]),
-            ExitCode::from(2)
-        );
-        return;
+    if let Some((_, command)) = child::command() {
+        child::serve(Registry::new().protocol::<Unnumbered<false>>(), &command);
     }
+    let here = tempfile::tempdir().unwrap();
     for (systems, error) in [("unnumbered", "unnumbered has no"), ("--all", "no system has")] {
-        let mut child = Command::new(env::current_exe().unwrap());
-        child.env("SYSTEMS_TO_CONFORM", systems).arg("a_link_that_the_system_lacks_is_refused");
-        let output = child.output().unwrap();
-        let printed = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success() && printed.contains(&format!("{error} client histories")), "{output:?}");
+        let printed = child::run(here.path(), "", &format!("conform {systems} --link client-histories"), 2);
+        assert_contains(&printed, &[&format!("{error} client histories")]);
     }
 }
 
@@ -379,19 +373,11 @@ fn the_gaps_of_links_fail_a_test_unless_they_are_accepted() {
 
 #[test]
 fn the_gaps_of_links_fail_a_command_unless_they_are_accepted() {
-    if let Ok(command) = env::var("COMMAND_WITH_GAPS") {
-        let arguments: Vec<_> = ["toy"].into_iter().chain(command.split(' ')).collect();
-        let code = main_with_arguments(Registry::new().protocol::<Narrow>(), &arguments);
-        process::exit((0..=u8::MAX).find(|number| ExitCode::from(*number) == code).unwrap().into());
+    if let Some((_, command)) = child::command() {
+        child::serve(Registry::new().protocol::<Narrow>(), &command);
     }
     let here = tempfile::tempdir().unwrap();
-    let run = |command: &str, code: i32| {
-        let mut child = Command::new(env::current_exe().unwrap());
-        child.args([thread::current().name().unwrap(), "--exact", "--nocapture"]);
-        let output = child.env("COMMAND_WITH_GAPS", command).current_dir(&here).output().unwrap();
-        assert_eq!(output.status.code(), Some(code), "{command}: {output:?}");
-        String::from_utf8(output.stdout).unwrap()
-    };
+    let run = |command: &str, code| child::run(here.path(), "", command, code);
 
     for command in ["conform narrow", "conform narrow --format json", "verify narrow --profile quick --quiet"] {
         let printed = run(&format!("{command} --junit results.xml"), 20);
@@ -425,13 +411,6 @@ fn the_invariants_of_a_plain_model_are_checked_at_the_bounds_of_the_code() {
 }
 
 #[test]
-fn a_failed_history_comes_with_its_events_and_its_seed() {
-    let said = failure(conform_protocol::<drops_value::link::PrimaryBackup>);
-    assert!(said.contains("a client asks node 1: Read") && said.contains("; it replies Value"), "{said}");
-    assert!(said.contains("`conform primary-backup --link client-histories --seed "), "{said}");
-}
-
-#[test]
 fn a_divergence_with_numbered_requests_comes_with_a_shortened_run() {
     let system = proofmark_harness::steps::links_of::<stores_old_version::link::PrimaryBackup>();
     let plan = Plan { seeds: 0..200, shrink: true, ..Plan::default() };
@@ -442,28 +421,11 @@ fn a_divergence_with_numbered_requests_comes_with_a_shortened_run() {
 }
 
 #[test]
-fn the_initial_state_has_a_line_for_each_part_of_a_node() {
-    let said = failure(conform_protocol::<stores_old_version::link::PrimaryBackup>);
-    let mut initial = said.lines().take_while(|line| !line.contains("a client asks"));
-    assert!(initial.any(|line| line.split_whitespace().eq(["nodes[1].disk", "<<>>"])), "{said}");
-}
-
-#[test]
-fn an_unlisted_action_is_refused_with_advice() {
-    let said = failure(conform_protocol::<Mistaken<UNLISTED_ACTION>>);
-    assert!(said.contains("add \"Store\" to `ACTIONS`"), "{said}");
-}
-
-#[test]
-fn a_model_without_an_initial_state_is_refused_with_advice() {
-    let said = failure(conform_protocol::<Mistaken<NO_INITIAL_STATE>>);
-    assert!(said.contains("return one from `init_states`"), "{said}");
-}
-
-#[test]
-fn a_request_to_a_missing_node_is_refused_with_advice() {
-    let said = failure(conform_protocol::<Mistaken<MISSING_NODE>>);
-    assert!(said.contains("there is no node 2") && said.contains("`Scenario::new`"), "{said}");
+fn mistakes_in_a_link_are_refused_with_advice() {
+    assert_contains(&failure(conform_protocol::<Unnumbered<true>>), &["`Scenario::numbered`"]);
+    assert_contains(&failure(conform_protocol::<Mistaken<UNLISTED_ACTION>>), &["add \"Store\" to `ACTIONS`"]);
+    assert_contains(&failure(conform_protocol::<Mistaken<NO_INITIAL_STATE>>), &["return one from `init_states`"]);
+    assert_contains(&failure(conform_protocol::<Mistaken<MISSING_NODE>>), &["there is no node 2", "`Scenario::new`"]);
 }
 
 #[test]

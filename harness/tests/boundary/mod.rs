@@ -6,8 +6,8 @@ use lost_request::{Action, LostRequest, Request};
 use proofmark_check::{AnyModel, Finding, LEFT, Options, PropertyOutcome, Undecided, check};
 use proofmark_harness::testing::{self, Checks};
 use proofmark_vocabulary::{
-    Adapted, Bound, Catalogued, Constant, ConstantError, Constants, Describe, Fairness, Model, Mutant, Plain, Profile,
-    PropertySet, Temporal, Value,
+    Adapted, Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Describe, Fairness, Model, Mutant, Plain,
+    Temporal, Value,
 };
 use std::convert::Infallible;
 use std::panic::catch_unwind;
@@ -134,18 +134,7 @@ impl Catalogued for Temporals {
     }
 
     fn bounds() -> Vec<Bound> {
-        let properties = PropertySet::AllBut(&["leads to", "always can"]);
-        let (about, profile) = ("three ticks", Profile::Ci);
-        vec![Bound {
-            name: "ci",
-            about,
-            profile,
-            constants: Vec::new(),
-            properties,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        }]
+        Bound::from_rows(&[], "", &[BoundRow::new("ci").about("three ticks").skip(&["leads to", "always can"])])
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {

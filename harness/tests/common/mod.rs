@@ -1,9 +1,12 @@
-//! Models given as graphs, a naive judge of them, and random ones.
+//! Models given as graphs or as closures, a naive judge of graphs, and random ones.
 
 #![allow(dead_code, reason = "each test executable uses a part of this module")]
 
 pub(crate) mod naive;
 pub(crate) mod random;
+mod toy;
+
+pub(crate) use toy::Toy;
 
 use proofmark_harness::check::{Counterexample, Finding, Options, Outcome, PropertyOutcome, Watch, check};
 use proofmark_vocabulary::{
@@ -303,6 +306,12 @@ pub(crate) fn check_all<D: Describe + Clone>(model: &D, options: &Options) -> Ou
 
 pub(crate) fn check_watched<D: Describe + Clone>(model: &D, options: &Options, watch: &dyn Watch) -> Outcome {
     check(&Arc::new(model.clone()), |_| true, options, watch).expect("the options fit the model")
+}
+
+/// Returns the counterexample to the property of that name.
+#[track_caller]
+pub(crate) fn violation<'a>(outcome: &'a Outcome, name: &str) -> &'a Counterexample {
+    property(outcome, name).counterexample().unwrap_or_else(|| panic!("{name} is not violated: {outcome:?}"))
 }
 
 /// The outcome of the property of that name.

@@ -2,16 +2,16 @@
 
 mod busy;
 mod echo;
-mod lamps;
 mod random;
 mod restarted_timer;
 mod restored_mode;
 mod retransmit;
 
+use crate::common::Toy;
 use proofmark_check::actors::{self, Actors, CheckableActor};
 use proofmark_check::{Counterexample, Finding, Options, Outcome, check};
 use proofmark_vocabulary::{Adapted, Describe, Plain};
-use stateright::{Model, Property};
+use stateright::{Expectation, Representative};
 use std::sync::Arc;
 
 fn outcome<D: Describe>(model: D, options: &Options) -> Outcome {
@@ -79,72 +79,53 @@ fn a_message_may_always_arrive_while_it_is_ignored() {
     assert!(explanation.ends_with("it may always occur while it has no effect"), "{explanation}");
 }
 
+/// Four equal lamps.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Lamps([bool; 4]);
+
+impl Representative for Lamps {
+    fn representative(&self) -> Self {
+        let mut sorted = self.0;
+        sorted.sort_unstable();
+        Self(sorted)
+    }
+}
+
 #[test]
 fn lamps_have_five_orbits() {
+    let toggle = |&Lamps(mut lamps): &Lamps, lamp: usize| {
+        lamps[lamp] ^= true;
+        Some(Lamps(lamps))
+    };
+    let lamps = Toy::new(Lamps([false; 4]), |_| (0..4).collect(), toggle);
+    let lamps = lamps.property(Expectation::Sometimes, "all are on", |_, lamps| lamps.0 == [true; 4]);
     let symmetric = Options { symmetry: true, ..Options::default() };
-    assert_eq!(outcome(Adapted::new(lamps::Lamps).symmetric(), &Options::default()).distinct, 16);
-    let reduced = outcome(Adapted::new(lamps::Lamps).symmetric(), &symmetric);
+    assert_eq!(outcome(Adapted::new(lamps.clone()).symmetric(), &Options::default()).distinct, 16);
+    let reduced = outcome(Adapted::new(lamps.clone()).symmetric(), &symmetric);
     assert_eq!(reduced.distinct, 5);
     assert!(matches!(reduced.properties[0].finding, Finding::Holds));
-    let refusal = check(&Arc::new(Plain(lamps::Lamps)), |_| true, &symmetric, &()).unwrap_err();
+    let refusal = check(&Arc::new(Plain(lamps)), |_| true, &symmetric, &()).unwrap_err();
     assert!(refusal.contains("`Adapted::symmetric`") && refusal.contains("`Actors::symmetric`"), "{refusal}");
 }
 
-/// A server that polls for ever, unless it takes this other action.
-struct Poller(&'static str);
-
-impl Model for Poller {
-    /// Whether it has stopped.
-    type State = bool;
-    type Action = &'static str;
-
-    fn init_states(&self) -> Vec<bool> {
-        vec![false]
-    }
-
-    fn actions(&self, _: &bool, actions: &mut Vec<&'static str>) {
-        actions.extend(["Poll", self.0]);
-    }
-
-    fn next_state(&self, &has_stopped: &bool, action: &'static str) -> Option<bool> {
-        Some(has_stopped || action == self.0)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::eventually("stops", |_, &has_stopped| has_stopped)]
-    }
+/// Returns a server that polls for ever, unless it takes this other action. Its state is whether it has stopped.
+fn poller(other: &'static str) -> Toy<bool, &'static str> {
+    Toy::new(false, move |_| vec!["Poll", other], move |&has_stopped, action| Some(has_stopped || action == other))
+        .eventually("stops", |_, &has_stopped| has_stopped)
 }
 
 #[test]
 fn no_fairness_is_advised_for_a_fault() {
-    assert_advises(Plain(Poller("Finish")), &["Finish", "`Adapted::weakly_fair`"]);
+    assert_advises(Plain(poller("Finish")), &["Finish", "`Adapted::weakly_fair`"]);
     for fault in ["Crash", "DropRequest"] {
-        assert_eq!(violation(Plain(Poller(fault))).unwrap().explanation, None);
+        assert_eq!(violation(Plain(poller(fault))).unwrap().explanation, None);
     }
 }
 
 /// Counts to a limit, and may be reset on the way. An action is the number that it leads to.
-struct Counter(u32);
-
-impl Model for Counter {
-    type State = u32;
-    type Action = u32;
-
-    fn init_states(&self) -> Vec<u32> {
-        vec![0]
-    }
-
-    fn actions(&self, &count: &u32, actions: &mut Vec<u32>) {
-        actions.extend([0, self.0.min(count + 1)]);
-    }
-
-    fn next_state(&self, _: &u32, next: u32) -> Option<u32> {
-        Some(next)
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::eventually("reaches the limit", |counter: &Self, &count| count == counter.0)]
-    }
+fn counter<const LIMIT: u32>() -> Adapted<Toy<u32, u32>> {
+    let toy = Toy::new(0, |count| vec![0, LIMIT.min(count + 1)], |_, next| Some(next));
+    Adapted::new(toy.eventually("reaches the limit", |_, &count| count == LIMIT))
 }
 
 /// Each state is ruled out only by the removal of the next. A search for components after each would take minutes.
@@ -152,14 +133,14 @@ impl Model for Counter {
 fn a_long_chain_of_strong_classes_is_judged_quickly() {
     let increment = |&next: &u32| (next > 0).then_some(next);
     let options = Options { threads: 1, timeout: Some(std::time::Duration::from_mins(1)), ..Options::default() };
-    let strong = outcome(Adapted::new(Counter(10_000)).strongly_fair_per("increment", increment), &options);
+    let strong = outcome(counter::<10_000>().strongly_fair_per("increment", increment), &options);
     assert!(matches!(strong.properties[0].finding, Finding::Holds));
-    let weak = Adapted::new(Counter(3)).weakly_fair_per("increment", increment);
+    let weak = counter::<3>().weakly_fair_per("increment", increment);
     assert_advises(weak, &["\"2\", which is enabled again and again", "`Adapted::strongly_fair`"]);
 }
 
 #[test]
 #[should_panic(expected = "two fairness classes of the same strength, `any` and `reset`")]
 fn overlapping_classes_of_one_strength_are_refused() {
-    violation(Adapted::new(Counter(3)).weakly_fair("any", |_| true).weakly_fair("reset", |&next| next == 0));
+    violation(counter::<3>().weakly_fair("any", |_| true).weakly_fair("reset", |&next| next == 0));
 }

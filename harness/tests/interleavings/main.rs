@@ -19,7 +19,6 @@ use snapbox::{assert_data_eq, file};
 use std::fs::File;
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
-use std::time::{Duration, Instant};
 use std::{env, thread};
 
 fn main() -> ExitCode {
@@ -50,21 +49,21 @@ fn main() -> ExitCode {
 
 const AS_PROGRAM: &str = "LAMP_PROGRAM";
 
-fn program(directory: &Path, arguments: &[&str]) -> Command {
+fn program(directory: &Path, arguments: &str) -> Command {
     let mut command = Command::new(env::current_exe().unwrap());
     // What would cut loom short is kept from the children.
-    command.args(arguments).current_dir(directory).env(AS_PROGRAM, "1").env("LOOM_MAX_PREEMPTIONS", "none");
+    command.args(arguments.split(' ')).current_dir(directory).env(AS_PROGRAM, "1").env("LOOM_MAX_PREEMPTIONS", "none");
     command
 }
 
-fn run(directory: &Path, arguments: &[&str]) -> (i32, String, String) {
+fn run(directory: &Path, arguments: &str) -> (i32, String, String) {
     let output = program(directory, arguments).output().unwrap();
     let [out, err] = [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
     (output.status.code().unwrap(), out, err)
 }
 
-fn json(directory: &Path, arguments: &[&str]) -> (i32, Vec<Value>) {
-    let (code, out, _) = run(directory, &[arguments, &["--format", "json"]].concat());
+fn json(directory: &Path, arguments: &str) -> (i32, Vec<Value>) {
+    let (code, out, _) = run(directory, &format!("{arguments} --format json"));
     (code, out.lines().map(|line| serde_json::from_str(line).unwrap()).collect())
 }
 
@@ -91,7 +90,7 @@ fn sound_code_conforms(directory: &Path) {
             "interleavings": interleavings, "histories": histories, "verdict": "ok", "evidence": null, "why": null,
         })
     };
-    let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings"]);
+    let (code, found) = json(directory, "conform lamp --link interleavings");
     let sound = json!({
         "system": "lamp", "link": "L6", "mutant": null, "verdict": "ok", "runs": 3, "steps": 114,
         "witnessed": {}, "unwitnessed": [], "divergence": null,
@@ -108,37 +107,33 @@ fn sound_code_conforms(directory: &Path) {
     });
     assert_eq!((code, found.into_iter().map(timeless).collect()), (0, vec![sound]));
 
-    let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]);
+    let (code, found) = json(directory, "conform lamp --link interleavings --mutant harmless");
     assert_eq!((code, &found[0]["verdict"], &found[0]["steps"]), (0, &json!("ok"), &json!(114)));
 }
 
 /// The check of interleavings is vacuous while no case calls a public function, and names it.
 fn a_function_without_a_case_is_named(directory: &Path) {
-    let conform = |arguments: &[&str]| {
+    let conform = |arguments: &str| {
         let output = program(directory, arguments).env("LAMP_FUNCTIONS", "press unscrew").output().unwrap();
         (output.status.code(), String::from_utf8(output.stdout).unwrap())
     };
-    let (code, out) = conform(&["conform", "lamp", "--link", "interleavings", "--format", "json"]);
+    let (code, out) = conform("conform lamp --link interleavings --format json");
     let found: Value = serde_json::from_str(&out).unwrap();
     assert_eq!((code, &found["verdict"]), (Some(21), &json!("vacuous")), "{found}");
     assert_eq!(found["unwitnessed"], json!(["unscrew"]));
-    let (_, out) = conform(&["conform", "lamp", "--link", "interleavings"]);
+    let (_, out) = conform("conform lamp --link interleavings");
     assert!(out.contains("without a case: unscrew"), "{out}");
     // A bug is looked for all the same.
-    assert_eq!(conform(&["conform", "lamp", "--link", "interleavings", "--mutant", "harmless"]).0, Some(0));
+    assert_eq!(conform("conform lamp --link interleavings --mutant harmless").0, Some(0));
 }
 
 /// `SNAPSHOTS=overwrite` writes these anew, and then `[..]` must stand for each time again.
 fn what_is_shown(directory: &Path) {
     for (arguments, code, shown) in [
-        (&["conform", "lamp", "--link", "interleavings"] as &[&str], 0, file!["shown/sound.txt"]),
-        (
-            &["conform", "lamp", "--link", "interleavings", "--mutant", "locks-crosswise"],
-            30,
-            file!["shown/mutated.txt"],
-        ),
-        (&["conform", "lamp", "--link", "interleavings", "--mutant", "asserts"], 30, file!["shown/assertion.txt"]),
-        (&["list", "--all"], 0, file!["shown/list.txt"]),
+        ("conform lamp --link interleavings", 0, file!["shown/sound.txt"]),
+        ("conform lamp --link interleavings --mutant locks-crosswise", 30, file!["shown/mutated.txt"]),
+        ("conform lamp --link interleavings --mutant asserts", 30, file!["shown/assertion.txt"]),
+        ("list --all", 0, file!["shown/list.txt"]),
     ] {
         let (found, out, err) = run(directory, arguments);
         assert_eq!((found, err.as_str()), (code, ""), "{arguments:?}");
@@ -149,7 +144,7 @@ fn what_is_shown(directory: &Path) {
 /// Covers the messages of loom and shuttle, a silent abort, and limits. The case that finds it is the last.
 fn each_bug_is_told_by_its_evidence(directory: &Path) {
     for CodeMutant { name, bug, .. } in Lamps::MUTANTS {
-        let (code, found) = json(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", name]);
+        let (code, found) = json(directory, &format!("conform lamp --link interleavings --mutant {name}"));
         let expected = match bug {
             Bug::LosesAPress => (30, HISTORIES, "pair", "the model does not explain this history: both were told "),
             Bug::LocksCrosswise => (30, NO_DEADLOCK, "pair", "deadlock; threads = "),
@@ -187,8 +182,8 @@ fn each_bug_is_told_by_its_evidence(directory: &Path) {
 fn the_matrix_has_a_column(directory: &Path) {
     // Each run waits for the time limit of the mutant that never ends, so they wait together.
     let other = tempfile::tempdir().unwrap();
-    let as_text = thread::spawn(move || run(other.path(), &["mutants", "lamp"]));
-    let (code, found) = json(directory, &["mutants", "lamp"]);
+    let as_text = thread::spawn(move || run(other.path(), "mutants lamp"));
+    let (code, found) = json(directory, "mutants lamp");
     assert_eq!(code, 31);
     let by_cases: Vec<_> = found.into_iter().filter(|line| line["link"] == "L6").map(timeless).collect();
     assert_eq!(by_cases.len(), Lamps::MUTANTS.len());
@@ -216,21 +211,21 @@ fn the_matrix_has_a_column(directory: &Path) {
 
 fn a_child_is_refused_what_is_not_there(directory: &Path) {
     for arguments in [
-        &["run-case"] as &[&str],
-        &["run-case", "lamp"],
-        &["run-case", "lump", "pair"],
-        &["run-case", "lamp", "pear"],
-        &["run-case", "lamp", "pair", "rases"],
-        &["run-case", "lamp", "pair", "races", "--quiet"],
-        &["run-case", "lamp", "pair", "races", "--history=none"],
-        &["run-case", "lamp", "pair", "races", "--history=0"],
-        &["run-case", "lamp", "--history=1"],
-        &["--quiet", "run-case", "lamp", "pair"],
+        "run-case",
+        "run-case lamp",
+        "run-case lump pair",
+        "run-case lamp pear",
+        "run-case lamp pair rases",
+        "run-case lamp pair races --quiet",
+        "run-case lamp pair races --history=none",
+        "run-case lamp pair races --history=0",
+        "run-case lamp --history=1",
+        "--quiet run-case lamp pair",
     ] {
         let (code, out, err) = run(directory, arguments);
         assert_eq!((code, out.as_str()), (2, ""), "{arguments:?}: {err}");
     }
-    for shown in [&["--help"] as &[&str], &["help"], &["completions", "bash"], &["man"]] {
+    for shown in ["--help", "help", "completions bash", "man"] {
         assert!(!run(directory, shown).1.contains("run-case"), "{shown:?}");
     }
 }
@@ -275,32 +270,24 @@ fn a_history_is_told(_: &Path) {
 /// The child ends after Ctrl-C, and also after the parent is killed.
 #[cfg(unix)]
 fn no_child_outlives_its_parent(directory: &Path) {
+    use proofmark_test_support::wait_until;
     use rustix::process::{Pid, Signal, kill_process};
     for (signal, code) in [(Signal::INT, Some(130)), (Signal::KILL, None)] {
         let path = directory.join("alive");
         let file = File::create(&path).unwrap();
-        let mut parent = program(directory, &["conform", "lamp", "--link", "interleavings", "--mutant", "never-ends"])
+        let mut parent = program(directory, "conform lamp --link interleavings --mutant never-ends")
             .envs([("LAMP_ALIVE", path.as_os_str()), ("LAMP_PATIENT", "yes".as_ref())])
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        eventually("the case has begun", || {
+        wait_until("the case has begun", || {
             let free = file.try_lock().is_ok();
             file.unlock().unwrap();
             !free
         });
         kill_process(Pid::from_child(&parent), signal).unwrap();
         assert_eq!(parent.wait().unwrap().code(), code);
-        eventually("the child has ended", || file.try_lock().is_ok());
-    }
-}
-
-#[cfg(unix)]
-fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !holds() {
-        assert!(started.elapsed() < Duration::from_secs(30), "not within 30 s: {what}");
-        thread::sleep(Duration::from_millis(5));
+        wait_until("the child has ended", || file.try_lock().is_ok());
     }
 }

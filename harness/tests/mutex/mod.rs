@@ -11,9 +11,7 @@ use proofmark_harness::history::Sequential;
 use proofmark_harness::links::{self, CodeMutant, Link, Linked};
 use proofmark_harness::mapping::{Field, Mapping, Refines, Whole};
 use proofmark_harness::sim::SimRng;
-use proofmark_vocabulary::{
-    Bound, Constant, ConstantError, Constants, Counts, Domain, Profile, PropertySet, Temporal, Value,
-};
+use proofmark_vocabulary::{Bound, BoundRow, Constant, ConstantError, Constants, Counts, Domain, Temporal, Value};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 
@@ -167,17 +165,10 @@ impl System for Mutexes {
     }
 
     fn bounds() -> Vec<Bound> {
-        vec![Bound {
-            name: "ci",
-            about: "one that holds and two that wait",
-            profile: Profile::Ci,
-            constants: vec![("clients", 3_i64.into()), ("simulated", false.into())],
-            properties: PropertySet::All,
-            expected: &[],
-            // Nobody holds, or one of three does and of the other two none waits, one, or both in either order.
-            counts: Some(Counts { generated: 1 + 3 + 15 * 3, distinct: 1 + 3 * 5, depth: 4 }),
-            keeps_fingerprints: false,
-        }]
+        // Nobody holds, or one of three does and of the other two none waits, one, or both in either order.
+        let counts = Counts { generated: 1 + 3 + 15 * 3, distinct: 1 + 3 * 5, depth: 4 };
+        let row = BoundRow::new("ci").about("one that holds and two that wait").counts(counts);
+        Bound::from_rows(&Self::constants(), "clients=3 simulated=false", &[row])
     }
 
     fn new(constants: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

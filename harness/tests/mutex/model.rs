@@ -1,8 +1,7 @@
 //! The model of a mutex: first come, first served.
 
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Profile, Property,
-    PropertySet, Value,
+    Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Describe, Domain, Model, Mutant, Property, Value,
 };
 use std::convert::Infallible;
 
@@ -111,16 +110,11 @@ impl Catalogued for MutexModel {
     }
 
     fn bounds() -> Vec<Bound> {
-        vec![Bound {
-            name: "ci",
-            about: "one that holds and two that wait",
-            profile: Profile::Ci,
-            constants: vec![("clients", 3_i64.into())],
-            properties: PropertySet::All,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        }]
+        Bound::from_rows(
+            &Self::constants(),
+            "clients=3",
+            &[BoundRow::new("ci").about("one that holds and two that wait")],
+        )
     }
 
     fn new(constants: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {

@@ -6,7 +6,7 @@
 use proofmark_core::{Core, Effects, Input, NodeId, Time, Wait};
 use proofmark_harness::cluster::{Cluster, System};
 use proofmark_harness::links::CodeMutant;
-use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Domain, Profile, PropertySet, Temporal, Value};
+use proofmark_vocabulary::{Bound, BoundRow, Constant, ConstantError, Constants, Domain, Temporal, Value};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::time::Duration;
@@ -156,22 +156,8 @@ impl System for Tallies {
     }
 
     fn bounds() -> Vec<Bound> {
-        let constants = vec![
-            ("backups", 1_i64.into()),
-            ("requests", 1_i64.into()),
-            ("crashes", 1_i64.into()),
-            ("simulated", false.into()),
-        ];
-        vec![Bound {
-            name: "ci",
-            about: "one mark, one crash",
-            profile: Profile::Ci,
-            constants,
-            properties: PropertySet::All,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        }]
+        let row = BoundRow::new("ci").about("one mark, one crash");
+        Bound::from_rows(&Self::constants(), "backups=1 requests=1 crashes=1 simulated=false", &[row])
     }
 
     fn new(constants: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {

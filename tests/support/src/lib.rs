@@ -28,6 +28,18 @@ pub fn is_deep() -> bool {
     env::var_os("PROOFMARK_DEEP").is_some()
 }
 
+/// Asserts that a text has all these parts.
+///
+/// # Panics
+///
+/// Panics with the first part that is missing.
+#[track_caller]
+pub fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is missing in:\n{text}");
+    }
+}
+
 /// Reports that the current test, or a part of it, does not run.
 ///
 /// # Panics

@@ -5,7 +5,7 @@ use proofmark_harness::cluster::{Envelope, Event, Member};
 use proofmark_harness::history::Sequential;
 use proofmark_harness::mapping::{Field, Mapping};
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Profile, PropertySet, Value,
+    Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Value,
 };
 use std::convert::Infallible;
 use std::time::Duration;
@@ -139,16 +139,7 @@ impl Catalogued for Dark {
     }
 
     fn bounds() -> Vec<Bound> {
-        vec![Bound {
-            name: "ci",
-            about: "one lamp",
-            profile: Profile::Ci,
-            constants: Vec::new(),
-            properties: PropertySet::All,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        }]
+        Bound::from_rows(&[], "", &[BoundRow::new("ci").about("one lamp")])
     }
 
     fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
