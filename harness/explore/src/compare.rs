@@ -5,6 +5,7 @@ use proofmark_check::state_space::{Breadth, Edge, StateId, Step, Walk};
 use std::collections::{HashMap, HashSet};
 
 /// Result of comparing two variants of a model.
+#[derive(Default)]
 pub(crate) struct Comparison {
     /// The common initial state, and the first variant's edges to the state in which they differ, each with its source.
     /// `None` if no explored state differs.
@@ -31,14 +32,7 @@ pub(crate) fn compare(here: &mut WalkGuard<'_>, there: &mut dyn Walk, budget: &B
     if shared.is_empty() {
         return None;
     }
-    let mut comparison = Comparison {
-        path: None,
-        only_here: Vec::new(),
-        only_there: Vec::new(),
-        differ: Vec::new(),
-        looked_at: 0,
-        exhaustive: false,
-    };
+    let mut comparison = Comparison::default();
     let mut breadth = Breadth::from(&***here, &shared);
     loop {
         comparison.looked_at = breadth.len();

@@ -62,14 +62,8 @@ impl RequestError {
 
 impl fmt::Display for RequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            RequestError::Wrong(text)
-            | RequestError::Missing(text)
-            | RequestError::Busy(text)
-            | RequestError::Broken(text) => {
-                write!(f, "{text}")
-            }
-        }
+        let (Self::Wrong(text) | Self::Missing(text) | Self::Busy(text) | Self::Broken(text)) = self;
+        f.write_str(text)
     }
 }
 

@@ -1,11 +1,11 @@
 //! A check that a page watches. It reports its progress many times a second, and can be paused.
 
 use super::view::{CheckView, CoverageView, ProgressView, PropertyView};
+use parking_lot::{Condvar, Mutex};
 use proofmark_check::text::count;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
 use proofmark_check::{Details, Progress, Watch};
 use proofmark_registry::Case;
-use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -38,6 +38,16 @@ impl LiveCheck {
         }
     }
 
+    /// Returns the current status.
+    pub fn status(&self) -> CheckView {
+        self.status.borrow().clone()
+    }
+
+    /// Returns whether the check has begun and not ended.
+    pub fn is_running(&self) -> bool {
+        *self.command.lock() != Command::Idle
+    }
+
     /// Returns a receiver of the status, which is notified of each change.
     pub fn subscribe(&self) -> watch::Receiver<CheckView> {
         self.status.subscribe()
@@ -45,12 +55,12 @@ impl LiveCheck {
 
     /// Marks the check as started. Returns false if it is already running.
     pub fn begin(&self, case: &Case) -> bool {
-        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut command = self.command.lock();
         if *command != Command::Idle {
             return false;
         }
         *command = Command::Run;
-        *self.last.lock().unwrap_or_else(PoisonError::into_inner) = (Duration::ZERO, 0);
+        *self.last.lock() = (Duration::ZERO, 0);
         self.status.send_replace(initial_status(case, "running"));
         true
     }
@@ -66,7 +76,7 @@ impl LiveCheck {
     }
 
     fn send_command(&self, to: Command, state: &'static str) {
-        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut command = self.command.lock();
         // Whoever was told to stop stops.
         if matches!(*command, Command::Idle | Command::Stop) {
             return;
@@ -78,7 +88,7 @@ impl LiveCheck {
 
     /// Ends the check with a judgement or an error.
     pub fn end(&self, case: &Case, judged: Result<&Judgement, String>) {
-        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut command = self.command.lock();
         *command = Command::Idle;
         self.status.send_modify(|status| match judged {
             Ok(judgement) => {
@@ -94,7 +104,7 @@ impl LiveCheck {
 
 impl Watch for LiveCheck {
     fn progress(&self, progress: &Progress) {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         let (at, distinct) = *last;
         let since = progress.elapsed.saturating_sub(at);
         if since < UPDATE_INTERVAL {
@@ -135,10 +145,8 @@ impl Watch for LiveCheck {
     }
 
     fn interrupted(&self) -> bool {
-        let mut command = self.command.lock().unwrap_or_else(PoisonError::into_inner);
-        while *command == Command::Pause {
-            command = self.command_changed.wait(command).unwrap_or_else(PoisonError::into_inner);
-        }
+        let mut command = self.command.lock();
+        self.command_changed.wait_while(&mut command, |command| *command == Command::Pause);
         *command == Command::Stop
     }
 }
@@ -222,7 +230,7 @@ fn words(judgement: &Judgement) -> String {
         Verdict::Violated => {
             let failed = judgement.properties.iter().filter(|property| property.verdict == PropertyVerdict::Violated);
             let names: Vec<_> = failed.map(|property| format!("`{}`", property.name)).collect();
-            let rest = judgement.cut.as_ref().map_or_else(String::new, |cut| format!("; incomplete: {cut}"));
+            let rest = judgement.cut.as_ref().map_or_default(|cut| format!("; incomplete: {cut}"));
             format!("violated at `{bound}`: {}, in {states}{rest}", names.join(", "))
         }
     }

@@ -163,7 +163,7 @@ impl LoadedModel {
             let why = if alike.is_empty() {
                 let refusal = walk.disabled(at).into_iter().find(|disabled| disabled.action == request.action);
                 let guard = refusal.and_then(|disabled| disabled.guard);
-                let guard = guard.map_or_else(String::new, |guard| format!(": {guard} is false"));
+                let guard = guard.map_or_default(|guard| format!(": {guard} is false"));
                 format!("\"{}\" is not enabled{guard}", request.action)
             } else if alike.iter().all(|edge| edge.to().is_none()) {
                 format!("\"{}\" leads beyond the model's boundary", request.action)
@@ -248,20 +248,31 @@ impl LoadedModel {
             action: step.map(|step| step.action),
             state,
         });
-        Ok(Saved {
-            schema: store::SCHEMA,
-            model: self.case.model.to_owned(),
-            bound: self.case.bound.name.to_owned(),
-            constants: self.view.constants.clone(),
-            mutant: self.case.mutant.clone(),
-            property: claim.map_or_else(String::new, |claim| claim.name.to_owned()),
-            kind: claim.map_or_else(String::new, |claim| claim.kind.to_owned()),
-            symmetry: false,
-            steps: steps.collect(),
-            back_to: request.back_to,
-            explanation: None,
-            run: Box::default(),
-        })
+        let property = claim.map_or_default(|claim| (claim.name, claim.kind));
+        Ok(behaviour(&self.case, property, steps.collect(), request.back_to))
+    }
+}
+
+/// Returns steps of a case as a saved failure. The name and the kind of its property are empty if it violates none.
+pub(super) fn behaviour(
+    case: &Case,
+    (property, kind): (&str, &str),
+    steps: Vec<check::Step>,
+    back_to: Option<usize>,
+) -> Saved {
+    Saved {
+        schema: store::SCHEMA,
+        model: case.model.to_owned(),
+        bound: case.bound.name.to_owned(),
+        constants: case.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
+        mutant: case.mutant.clone(),
+        property: property.to_owned(),
+        kind: kind.to_owned(),
+        symmetry: false,
+        steps,
+        back_to,
+        explanation: None,
+        run: Box::default(),
     }
 }
 

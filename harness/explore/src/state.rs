@@ -21,19 +21,21 @@ use super::view::{
     ModelsView, StartView, SystemView, name_of,
 };
 use super::{Budget, RequestError};
+use parking_lot::Mutex;
 use proofmark_check::Options;
 use proofmark_check::counterexample_file;
 use proofmark_check::memory;
 use proofmark_check::state_space::Walk;
 use proofmark_check::text::changes;
 use proofmark_conform::interleave::Runner;
+use proofmark_input::excerpt::FileError;
 use proofmark_registry::internal::{driver, file_text, itf_text};
 use proofmark_registry::store::{Saved, Store};
 use proofmark_registry::{Case, InputError, ModelEntry, Registry};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
 
 /// The registry, the loaded models and the known counterexamples.
 pub struct ExplorerState {
@@ -79,7 +81,7 @@ impl ExplorerState {
 
     /// Adds a counterexample that can be opened by its ID like a stored one.
     pub fn add_counterexample(&self, id: String, saved: Saved) {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner).insert(id, saved);
+        self.found.lock().insert(id, saved);
     }
 
     /// Lists the models and systems.
@@ -99,10 +101,10 @@ impl ExplorerState {
     /// If the registry does not have what is asked for.
     pub fn open(&self, request: &AskedCase) -> Result<Arc<LoadedModel>, RequestError> {
         let entry = self.registry.find(&request.model)?;
-        let set: Vec<_> = request.set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
+        let set = Vec::from_iter(request.set.clone());
         let case = entry.case(request.bound.as_deref(), &set, request.mutant.as_deref())?;
         let name = case_name(&case);
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         if let Some(known) = touch(&mut open, &name) {
             return Ok(known);
         }
@@ -111,7 +113,7 @@ impl ExplorerState {
         let opened = Arc::new(LoadedModel::new(view, case, walk));
         // A case whose check is running is not put away.
         #[cfg(feature = "light-server")]
-        let idle = |open: &Arc<LoadedModel>| !matches!(open.live.subscribe().borrow().state, "running" | "paused");
+        let idle = |open: &Arc<LoadedModel>| !open.live.is_running();
         #[cfg(not(feature = "light-server"))]
         let idle = |_: &Arc<LoadedModel>| true;
         while open.len() >= MAX_OPEN
@@ -131,7 +133,7 @@ impl ExplorerState {
     /// # Errors
     /// If it is not open, or not any more.
     pub fn case(&self, name: &str) -> Result<Arc<LoadedModel>, RequestError> {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         touch(&mut open, name)
             .ok_or_else(|| RequestError::Missing(format!("the case `{name}` is not open; open it again")))
     }
@@ -252,6 +254,12 @@ impl ExplorerState {
 
 impl From<InputError> for RequestError {
     fn from(error: InputError) -> Self {
+        RequestError::Wrong(error.to_string())
+    }
+}
+
+impl From<FileError> for RequestError {
+    fn from(error: FileError) -> Self {
         RequestError::Wrong(error.to_string())
     }
 }

@@ -185,8 +185,7 @@ fn is_probably_meant(written: &str, spelling: &str) -> bool {
 
 /// Returns the sentences that suggest the nearest value or field, and list those that occur.
 fn advice(nearest: Option<&str>, plural: &str, mut all: Vec<&str>) -> String {
-    let question =
-        nearest.map_or_else(String::new, |text| format!(" Did you mean `{}`?", abridge(text, MAX_CHARACTERS)));
+    let question = nearest.map_or_default(|text| format!(" Did you mean `{}`?", abridge(text, MAX_CHARACTERS)));
     if all.is_empty() {
         return question;
     }

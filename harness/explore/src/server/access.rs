@@ -85,29 +85,21 @@ pub(super) async fn guard(State(site): State<Arc<ServerState>>, request: Request
     let headers = request.headers();
     let text = |name: header::HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
+    let turn_away = |status, why| refuse(status, format!("{why}: open the address that the server printed"));
     if !access.is_host(host) {
-        return refuse(
-            StatusCode::MISDIRECTED_REQUEST,
-            "wrong `Host` header: open the address that the server printed",
-        );
+        return turn_away(StatusCode::MISDIRECTED_REQUEST, "wrong `Host` header");
     }
     if headers.contains_key(header::ORIGIN) && !text(header::ORIGIN).is_some_and(|of| access.is_origin(of, host)) {
-        return refuse(
-            StatusCode::FORBIDDEN,
-            "requests from other origins are refused: open the address that the server printed",
-        );
+        return turn_away(StatusCode::FORBIDDEN, "requests from other origins are refused");
     }
     let is_api = request.uri().path().starts_with("/api/");
     let from_elsewhere =
         headers.get("sec-fetch-site").is_some_and(|site| !matches!(site.as_bytes(), b"same-origin" | b"none"));
     if is_api && from_elsewhere {
-        return refuse(
-            StatusCode::FORBIDDEN,
-            "requests from other sites are refused: open the address that the server printed",
-        );
+        return turn_away(StatusCode::FORBIDDEN, "requests from other sites are refused");
     }
     if is_api && !access.is_allowed(headers) {
-        return refuse(StatusCode::UNAUTHORIZED, "missing or wrong token: open the address that the server printed");
+        return turn_away(StatusCode::UNAUTHORIZED, "missing or wrong token");
     }
     if is_api {
         site.is_visited.store(true, Ordering::Relaxed);

@@ -61,7 +61,6 @@ mod tests {
     use super::*;
     use crate::view::StartView;
     use proofmark_registry::store::Store;
-    use std::collections::BTreeMap;
     use std::io::{Read as _, Write as _};
     use std::net::{SocketAddr, TcpStream};
     use std::path::Path;
@@ -69,9 +68,7 @@ mod tests {
     use tokio::time::timeout;
 
     fn explorer() -> ExplorerState {
-        let start =
-            StartView { model: String::new(), bound: None, set: BTreeMap::new(), mutant: None, counterexample: None };
-        ExplorerState::new(Arc::default(), Store::within(Path::new("unused")), String::new(), start)
+        ExplorerState::new(Arc::default(), Store::within(Path::new("unused")), String::new(), StartView::default())
     }
 
     #[test]

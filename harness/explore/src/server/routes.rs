@@ -9,13 +9,13 @@ use super::requests::{
 use super::{ServerState, refuse};
 use crate::export::FailureFile;
 use crate::loaded::LoadedModel;
-use crate::state;
 use crate::view::stepping::{DrawingView, RuledOutView, SearchOptions, StartPageView, StoriesView, StoryView};
 use crate::view::{
     AskedCase, AskedCheck, AskedCompare, AskedExport, AskedFind, AskedPath, AskedRun, AskedWalk, CaseView, CheckView,
     ClustersView, ComparedView, CounterexampleView, DisabledView, FoundView, InitialMessagesView, KeptView, ModelsView,
     NeighbourhoodView, PathView, PointsView, RefusalView, RunView, StateView,
 };
+use crate::{RequestError, state};
 use axum::extract::{DefaultBodyLimit, Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::sse::{Event, KeepAlive, Sse};
@@ -389,13 +389,10 @@ async fn begin_check(
     State(site): State<Arc<ServerState>>,
     Path(case): Path<String>,
     JsonBody(request): JsonBody<AskedCheck>,
-) -> Response {
-    let open = match site.explorer.case(&case) {
-        Ok(open) => open,
-        Err(refused) => return refused.into_response(),
-    };
+) -> Result<Response, RequestError> {
+    let open = site.explorer.case(&case)?;
     if !open.live.begin(&open.case) {
-        return refuse(StatusCode::CONFLICT, "a check of this case is running; stop it first");
+        return Ok(refuse(StatusCode::CONFLICT, "a check of this case is running; stop it first"));
     }
     let AskedCheck { max_states, max_depth, seconds } = request;
     let timeout = seconds.map(Duration::from_secs);
@@ -403,7 +400,7 @@ async fn begin_check(
     let checked = Arc::clone(&site);
     let checking = Arc::clone(&open);
     tokio::task::spawn_blocking(move || checked.explorer.check(&checking, &options));
-    Json(open.live.subscribe().borrow().clone()).into_response()
+    Ok(Json(open.live.status()).into_response())
 }
 
 /// Pauses a check.
@@ -431,11 +428,8 @@ async fn stop(State(site): State<Arc<ServerState>>, Path(case): Path<String>) ->
 #[cfg_attr(feature = "server", utoipa::path(get, path = "/api/v1/cases/{case}/check/events",
     responses((status = 200, content_type = "text/event-stream", body = CheckView),
         (status = 404, body = RefusalView))))]
-async fn events(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Response {
-    let open = match site.explorer.case(&case) {
-        Ok(open) => open,
-        Err(refused) => return refused.into_response(),
-    };
+async fn events(State(site): State<Arc<ServerState>>, Path(case): Path<String>) -> Result<Response, RequestError> {
+    let open = site.explorer.case(&case)?;
     let shared = (open.live.subscribe(), true);
     // The case stays open as long as somebody listens.
     let stream = futures_util::stream::unfold((shared, open), async |((mut shared, first), open)| {
@@ -445,7 +439,7 @@ async fn events(State(site): State<Arc<ServerState>>, Path(case): Path<String>) 
         let event = Event::default().event("status").json_data(&*shared.borrow_and_update()).unwrap_or_default();
         Some((Ok::<_, Infallible>(event), ((shared, false), open)))
     });
-    Sse::new(stream).keep_alive(KeepAlive::default()).into_response()
+    Ok(Sse::new(stream).keep_alive(KeepAlive::default()).into_response())
 }
 
 /// Lists the stored counterexamples.
@@ -543,13 +537,7 @@ async fn export(
 
 /// Applies a command to a case's check, and responds with its status.
 fn control_check(site: &ServerState, case: &str, command: impl FnOnce(&LoadedModel)) -> Response {
-    match site.explorer.case(case) {
-        Ok(open) => {
-            command(&open);
-            Json(open.live.subscribe().borrow().clone()).into_response()
-        }
-        Err(refused) => refused.into_response(),
-    }
+    site.explorer.case(case).inspect(|open| command(open)).map(|open| Json(open.live.status())).into_response()
 }
 
 /// Maximum number of points in a response.

@@ -1,6 +1,7 @@
 //! Lists and opens counterexamples, both stored ones and those that the explorer's checks found.
 
 use super::ExplorerState;
+use crate::loaded::behaviour;
 use crate::view::{CounterexampleView, KeptRow, KeptView, RunView, StartView};
 use crate::{RequestError, export};
 use proofmark_check::panics;
@@ -9,9 +10,8 @@ use proofmark_registry::Case;
 use proofmark_registry::internal::unchecked::Unchecked;
 use proofmark_registry::internal::{Recheck, Status, driver};
 use proofmark_registry::replay::{self, Replay, ReplayedScript, ScriptVerdict};
-use proofmark_registry::store::{self, Saved};
+use proofmark_registry::store::Saved;
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 impl ExplorerState {
     /// Lists the stored counterexamples, without those that cannot be read.
@@ -27,7 +27,7 @@ impl ExplorerState {
                 rows.insert(id.clone(), self.kept_row(id, &saved));
             }
         }
-        for (id, saved) in self.found.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+        for (id, saved) in self.found.lock().iter() {
             rows.insert(id.clone(), self.kept_row(id.clone(), saved));
         }
         KeptView { counterexamples: rows.into_values().collect() }
@@ -63,11 +63,11 @@ impl ExplorerState {
 
     /// Returns the counterexample with this ID, and its model.
     pub(super) fn saved(&self, id: &str) -> Result<(Saved, Case), RequestError> {
-        self.parse(id, &self.stored_text(id)?)
+        Ok(replay::parse_named(&self.registry, id, &self.stored_text(id)?)?)
     }
 
     pub(super) fn stored_text(&self, id: &str) -> Result<String, RequestError> {
-        let found = self.found.lock().unwrap_or_else(PoisonError::into_inner).get(id).cloned();
+        let found = self.found.lock().get(id).cloned();
         match found {
             Some(saved) => Ok(serde_json::to_string(&saved).unwrap_or_default()),
             // Only what the store lists is read: an ID is no path.
@@ -78,20 +78,15 @@ impl ExplorerState {
         }
     }
 
-    fn parse(&self, shown: &str, text: &str) -> Result<(Saved, Case), RequestError> {
-        replay::parse_named(&self.registry, shown, text).map_err(|error| RequestError::Wrong(error.to_string()))
-    }
-
     /// The counterexample or script in the text of a file, which errors call `shown`.
     ///
     /// # Errors
     /// If it is neither, does not fit the registry, or is a script with a step that its model does not allow.
     pub fn read_counterexample(&self, shown: &str, text: &str) -> Result<CounterexampleView, RequestError> {
         if Kind::of(text) == Kind::Script {
-            let stepped = replay::run_text(&self.registry, shown, text);
-            return self.show_script(&stepped.map_err(|error| RequestError::Wrong(error.to_string()))?);
+            return self.show_script(&replay::run_text(&self.registry, shown, text)?);
         }
-        let (saved, case) = self.parse(shown, text)?;
+        let (saved, case) = replay::parse_named(&self.registry, shown, text)?;
         self.show(saved, &case)
     }
 
@@ -147,20 +142,9 @@ impl ExplorerState {
             }
             ScriptVerdict::Undecided(why) => ("undecided", format!("incomplete: {why}"), None),
         };
-        let saved = Saved {
-            schema: store::SCHEMA,
-            model: case.model.to_owned(),
-            bound: case.bound.name.to_owned(),
-            constants: case.constants.iter().map(|(name, value)| (name.to_owned(), value.clone())).collect(),
-            mutant: case.mutant.clone(),
-            property: violated.map_or_else(String::new, |found| found.property.clone()),
-            kind: violated.map_or_else(String::new, |found| found.kind.to_owned()),
-            symmetry: false,
-            steps: played.steps.clone(),
-            back_to: played.back_to,
-            explanation: violated.and_then(|found| found.why.clone()),
-            run: Box::default(),
-        };
+        let (property, kind) = violated.map_or(("", ""), |found| (&found.property, found.kind));
+        let explanation = violated.and_then(|found| found.why.clone());
+        let saved = Saved { explanation, ..behaviour(case, (property, kind), played.steps.clone(), played.back_to) };
         self.view(saved, verdict, words)
     }
 

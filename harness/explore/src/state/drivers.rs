@@ -36,7 +36,7 @@ impl ExplorerState {
     }
 }
 
-/// Stops a replay or a simulation when the page no longer waits for it.
+/// Stops a check, a replay or a simulation when the page no longer waits for it.
 pub(super) struct Cancelled<'a>(pub(super) &'a AtomicBool);
 
 impl Watch for Cancelled<'_> {

@@ -28,7 +28,7 @@ impl ExplorerState {
             }
             AskedRun::Seed { system, seed, set: requested_set, mutant } => {
                 let entry = self.registry.find_system(system)?;
-                let set: Vec<_> = requested_set.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
+                let set = Vec::from_iter(requested_set.clone());
                 let plan = Plan { mutant: mutant.as_deref(), set: &set, ..Plan::default() };
                 let aligned = entry.links.beside_run(&plan, *seed)?;
                 let mut command = vec![format!("{program} conform {system} --link trace-validation --seed {seed}")];
@@ -44,8 +44,7 @@ impl ExplorerState {
                 if let Some(case) = trace::case_of(&self.registry, &text)? {
                     return self.external_trace(&case, &text);
                 }
-                let entry = trace::system_of(&self.registry, &text)
-                    .map_err(|wrong| RequestError::Wrong(wrong.show("the file", &text).to_string()))?;
+                let entry = trace::system_of(&self.registry, &text).map_err(|wrong| wrong.show("the file", &text))?;
                 let aligned = entry
                     .links
                     .beside_trace("the file", &text)
@@ -125,7 +124,7 @@ impl ExplorerState {
         })?;
         let mut aligned = interleavings.beside(case, &recorded.history).map_err(RequestError::Broken)?;
         if aligned.events.is_empty() {
-            let else_wrong = recorded.wrong.map_or_else(String::new, |wrong| format!("; it fails: {wrong}"));
+            let else_wrong = recorded.wrong.map_or_default(|wrong| format!("; it fails: {wrong}"));
             return Err(RequestError::Wrong(format!(
                 "{case} records no calls, so it has no history to show{else_wrong}"
             )));
@@ -160,7 +159,7 @@ impl ExplorerState {
 
 /// The planted bug, for a title.
 fn planted(mutant: Option<&str>) -> String {
-    mutant.map_or_else(String::new, |mutant| format!(" with {mutant} planted"))
+    mutant.map_or_default(|mutant| format!(" with {mutant} planted"))
 }
 
 /// Returns the text of a file in a request. The page sends its bytes as a data URL.

@@ -1,16 +1,16 @@
 //! Stories: behaviours that are worth watching. Scripts are replayed, and the others are searched for on demand.
 
+use super::drivers::Cancelled;
 use super::{ExplorerState, options};
 use crate::view::stepping::{StartPageRow, StartPageView, StoriesView, StoryRow, StoryView};
 use crate::view::{AskedCase, CounterexampleView, Goal};
 use crate::{Budget, RequestError};
+use proofmark_check::Options;
 use proofmark_check::panics::catch;
-use proofmark_check::{Options, Progress, Watch};
 use proofmark_registry::internal::{Story, all_stories, stories};
 use proofmark_registry::{Case, ModelEntry, MutantEntry, store};
 use proofmark_vocabulary::{Bound, Profile};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// The source of a story.
@@ -124,7 +124,7 @@ impl ExplorerState {
 
         let timeout = Some(budget.until.saturating_duration_since(Instant::now()));
         let options = Options { timeout, fail_fast: true, ..options() };
-        let judgement = case.check(&options, &Cancellation(&budget.cancelled)).map_err(RequestError::Wrong)?;
+        let judgement = case.check(&options, &Cancelled(&budget.cancelled)).map_err(RequestError::Wrong)?;
         let Some((_, saved)) = store::counterexamples(&judgement).next() else {
             let command = format!("{} check {}", self.program, super::words(&case));
             return Err(RequestError::Missing(format!("a short search found no counterexample; run `{command}`")));
@@ -186,15 +186,4 @@ impl Source<'_> {
 fn violable(case: &Case, properties: &[&str]) -> impl Iterator<Item = &'static str> {
     let claims = case.claims().into_iter();
     claims.filter(|claim| claim.kind != "can" && properties.contains(&claim.name)).map(|claim| claim.name)
-}
-
-/// Stops a check when its request is cancelled.
-struct Cancellation<'a>(&'a AtomicBool);
-
-impl Watch for Cancellation<'_> {
-    fn progress(&self, _: &Progress) {}
-
-    fn interrupted(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
-    }
 }

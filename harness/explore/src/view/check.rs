@@ -9,13 +9,10 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct AskedCheck {
     /// Distinct states after which to stop.
-    #[serde(default)]
     pub max_states: Option<u64>,
     /// States on the longest path to explore.
-    #[serde(default)]
     pub max_depth: Option<u64>,
     /// Seconds after which to stop.
-    #[serde(default)]
     pub seconds: Option<u64>,
 }
 

@@ -25,7 +25,7 @@ pub struct ModelsView {
 }
 
 /// The model that a page without a link shows.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(feature = "server", derive(utoipa::ToSchema))]
 pub struct StartView {
     /// The model.
@@ -197,13 +197,11 @@ pub struct AskedCase {
     /// The model.
     pub model: String,
     /// The bound. The default is the mutant's, or else the first.
-    #[serde(default)]
     pub bound: Option<String>,
     /// Changes of constants, as `--set KEY=VALUE` takes them.
     #[serde(default)]
     pub set: BTreeMap<String, String>,
     /// The planted bug.
-    #[serde(default)]
     pub mutant: Option<String>,
 }
 

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct AskedPath {
     /// The initial state. The default is the first.
-    #[serde(default)]
     pub start: Option<StateName>,
     /// The steps.
     pub steps: Vec<AskedStep>,
@@ -23,7 +22,6 @@ pub struct AskedStep {
     /// The action in words.
     pub action: String,
     /// Name of the target state, or a prefix of it. It detects changes of the model.
-    #[serde(default)]
     pub to: Option<StateName>,
 }
 
@@ -72,7 +70,6 @@ pub struct AskedFind {
     /// The goal.
     pub goal: Goal,
     /// Maximum number of states to explore breadth first.
-    #[serde(default)]
     pub states: Option<usize>,
 }
 
@@ -161,7 +158,6 @@ pub struct AskedCompare {
     /// The mutant; null for the model itself.
     pub mutant: Option<String>,
     /// Maximum number of states to explore.
-    #[serde(default)]
     pub states: Option<usize>,
 }
 
@@ -206,6 +202,5 @@ pub struct AskedExport {
     #[serde(default, rename = "loop")]
     pub back_to: Option<usize>,
     /// The property that it is about.
-    #[serde(default)]
     pub property: Option<String>,
 }

@@ -23,7 +23,6 @@ pub enum AskedRun {
         #[serde(default)]
         set: BTreeMap<String, String>,
         /// The bug in the code, by its mutant's name.
-        #[serde(default)]
         mutant: Option<String>,
     },
     /// A recorded trace, or a saved failure whose model this program lacks.
@@ -38,11 +37,9 @@ pub enum AskedRun {
         /// The case of its concurrent code.
         case: String,
         /// The bug in the code, by its mutant's name.
-        #[serde(default)]
         mutant: Option<String>,
         /// Number of the distinct history, from 1, in the order of exploration. The default is the failing history, or
         /// else the first.
-        #[serde(default)]
         history: Option<u64>,
     },
     /// A stored counterexample of a system's cluster, of a driver, or of a model that this program lacks.
