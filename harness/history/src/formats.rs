@@ -172,13 +172,26 @@ enum End {
     Stopped(String),
 }
 
+/// The reason why a parser refuses an event.
+enum SyntaxError {
+    /// The text ends within the event. More of the stream may complete it.
+    CutOff,
+    Other(String),
+}
+
+impl<T: Into<String>> From<T> for SyntaxError {
+    fn from(problem: T) -> Self {
+        Self::Other(problem.into())
+    }
+}
+
 impl End {
     /// Returns the end for a problem in an event.
-    fn of(problem: String, is_in_last_line: bool) -> Self {
-        match problem.as_str() {
-            CUT_OFF if is_in_last_line => Self::CutOff,
-            CUT_OFF => Self::Malformed("the event lacks its end, such as a closing bracket".to_owned()),
-            _ => Self::Malformed(problem),
+    fn of(error: SyntaxError, is_in_last_line: bool) -> Self {
+        match error {
+            SyntaxError::CutOff if is_in_last_line => Self::CutOff,
+            SyntaxError::CutOff => Self::Malformed("the event lacks its end, such as a closing bracket".to_owned()),
+            SyntaxError::Other(problem) => Self::Malformed(problem),
         }
     }
 }
@@ -289,7 +302,7 @@ impl<'a> Events<'a> {
     fn error(&self, end: End) -> HistoryError {
         HistoryError::new(match end {
             End::Malformed(problem) => format!("line {}: {problem}", self.line),
-            End::CutOff => format!("line {}: {CUT_OFF}", self.line),
+            End::CutOff => format!("line {}: the history is cut off", self.line),
             End::Unreadable(message) | End::Empty(message) | End::Stopped(message) => message,
         })
     }
@@ -450,4 +463,3 @@ const NOT_TEXT: &str = "a NUL character shows that the file is binary, UTF-32, o
 const NUL: &str = "there is a NUL character outside quotes, as a crash can leave, or the file is UTF-32, or UTF-16 \
     without a byte-order mark; remove the character, or save the file as UTF-8";
 const ONLY_TIMES: &str = "operations with `call` and `return` have no order of lines; leave out `--order-by line`";
-const CUT_OFF: &str = "the history is cut off";

@@ -207,7 +207,8 @@ impl Display for Value {
             Repr::List(items) => write_all(f, ["[", " ", "]"], items.iter()),
             Repr::Set(items) => write_all(f, ["#{", " ", "}"], items.iter()),
             Repr::Map(entries) => {
-                write_all(f, ["{", ", ", "}"], entries.iter().map(|(key, value)| Entry { key, value }))
+                let entries = entries.iter().map(|(key, value)| fmt::from_fn(move |f| write!(f, "{key} {value}")));
+                write_all(f, ["{", ", ", "}"], entries)
             }
         }
     }
@@ -216,18 +217,6 @@ impl Display for Value {
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Display::fmt(self, f)
-    }
-}
-
-/// An entry of a map, for writing.
-struct Entry<'a> {
-    key: &'a Value,
-    value: &'a Value,
-}
-
-impl Display for Entry<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.key, self.value)
     }
 }
 

@@ -6,7 +6,7 @@
 //! that may stand in the same list.
 
 use super::scratch::{Collection, Scratch};
-use super::{CUT_OFF, NUL, Record, json};
+use super::{NUL, Record, SyntaxError, json};
 use crate::Value;
 use std::str::Chars;
 
@@ -55,7 +55,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Skips white space, comments, and each `#_` with the value after it.
-    pub(super) fn discard(&mut self, depth: usize) -> Result<(), String> {
+    pub(super) fn discard(&mut self, depth: usize) -> Result<(), SyntaxError> {
         while self.peek() == Some(b'#') && self.rest.starts_with("#_") {
             self.skip(2);
             self.value(depth + 1)?;
@@ -64,7 +64,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Reads a map of EDN or an object of JSON, and keeps the fields of an event.
-    pub(super) fn record(&mut self) -> Result<Record, String> {
+    pub(super) fn record(&mut self) -> Result<Record, SyntaxError> {
         if json::is_object(self.rest) {
             let (record, length) = json::first(self.rest, self.scratch)?;
             self.skip(length);
@@ -75,7 +75,7 @@ impl<'a> Cursor<'a> {
             self.discard(0)?;
         }
         if !self.eat(b'{') {
-            return Err(format!("expected a map, found `{}`", self.value(0)?.brief()));
+            return Err(format!("expected a map, found `{}`", self.value(0)?.brief()).into());
         }
         let mut record = Record::default();
         while !self.eat_close(b'}', 0)? {
@@ -84,7 +84,7 @@ impl<'a> Cursor<'a> {
                 _ => self.value(1)?.as_text().and_then(|name| record.field(name)),
             };
             if self.eat_close(b'}', 0)? {
-                return Err(ODD_MAP.to_owned());
+                return Err(ODD_MAP.into());
             }
             let value = self.value(1)?;
             if let Some(field) = field {
@@ -94,19 +94,19 @@ impl<'a> Cursor<'a> {
         Ok(record)
     }
 
-    pub(super) fn value(&mut self, depth: usize) -> Result<Value, String> {
+    pub(super) fn value(&mut self, depth: usize) -> Result<Value, SyntaxError> {
         if depth > DEEPEST {
-            return Err(format!("a value is nested deeper than the limit of {DEEPEST} levels"));
+            return Err(format!("a value is nested deeper than the limit of {DEEPEST} levels").into());
         }
         self.discard(depth)?;
-        match self.peek().ok_or(CUT_OFF)? {
+        match self.peek().ok_or(SyntaxError::CutOff)? {
             open @ (b'[' | b'(') => {
                 let (list, _) = self.collection(if open == b'[' { b']' } else { b')' }, depth)?;
                 Ok(self.scratch.list(list))
             }
             b'{' => match self.collection(b'}', depth)? {
                 (map, items) if items % 2 == 0 => Ok(self.scratch.map(map)?),
-                _ => Err(ODD_MAP.to_owned()),
+                _ => Err(ODD_MAP.into()),
             },
             b'#' if self.rest.starts_with("#{") => {
                 self.skip(1);
@@ -119,14 +119,14 @@ impl<'a> Cursor<'a> {
                 _ => self.value(depth + 1),
             },
             b'"' => self.string(),
-            close @ (b']' | b')' | b'}') => Err(format!("unexpected `{}`", char::from(close))),
-            0 => Err(NUL.to_owned()),
+            close @ (b']' | b')' | b'}') => Err(format!("unexpected `{}`", char::from(close)).into()),
+            0 => Err(NUL.into()),
             _ => Ok(self.atom()),
         }
     }
 
     /// Reads the items of the collection that opens here, and counts them.
-    fn collection(&mut self, close: u8, depth: usize) -> Result<(Collection, usize), String> {
+    fn collection(&mut self, close: u8, depth: usize) -> Result<(Collection, usize), SyntaxError> {
         self.skip(1);
         let collection = self.scratch.open()?;
         let mut items = 0;
@@ -139,7 +139,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Moves to the next item of a collection, or past its end. Returns whether it has ended.
-    fn eat_close(&mut self, close: u8, depth: usize) -> Result<bool, String> {
+    fn eat_close(&mut self, close: u8, depth: usize) -> Result<bool, SyntaxError> {
         self.discard(depth)?;
         Ok(self.eat(close))
     }
@@ -164,13 +164,13 @@ impl<'a> Cursor<'a> {
         self.skip(self.rest.bytes().skip(first).position(ends).map_or(self.rest.len(), |at| first + at))
     }
 
-    fn string(&mut self) -> Result<Value, String> {
+    fn string(&mut self) -> Result<Value, SyntaxError> {
         let mut text = String::new();
         let mut characters = self.rest[1..].chars();
         loop {
-            text.push(match characters.next().ok_or(CUT_OFF)? {
+            text.push(match characters.next().ok_or(SyntaxError::CutOff)? {
                 '"' => break,
-                '\\' => match characters.next().ok_or(CUT_OFF)? {
+                '\\' => match characters.next().ok_or(SyntaxError::CutOff)? {
                     'n' => '\n',
                     't' => '\t',
                     'r' => '\r',
@@ -188,16 +188,19 @@ impl<'a> Cursor<'a> {
 }
 
 /// Reads the digits after `\u`, and those of the next escape if the character takes two units of UTF-16.
-fn unicode_escape(characters: &mut Chars<'_>) -> Result<char, &'static str> {
+fn unicode_escape(characters: &mut Chars<'_>) -> Result<char, SyntaxError> {
     const INVALID: &str = "`\\u` is not followed by the code of a character";
     let mut unit = |prefix: &str| {
         let escape: String =
-            (0..prefix.len() + 4).map(|_| characters.next().ok_or(CUT_OFF)).collect::<Result<_, _>>()?;
-        escape.strip_prefix(prefix).and_then(|digits| u16::from_str_radix(digits, 16).ok()).ok_or(INVALID)
+            (0..prefix.len() + 4).map(|_| characters.next().ok_or(SyntaxError::CutOff)).collect::<Result<_, _>>()?;
+        escape
+            .strip_prefix(prefix)
+            .and_then(|digits| u16::from_str_radix(digits, 16).ok())
+            .ok_or(SyntaxError::from(INVALID))
     };
     let first = unit("")?;
     let second = (0xd800..0xdc00).contains(&first).then(|| unit("\\u")).transpose()?;
-    char::decode_utf16([first].into_iter().chain(second)).next().and_then(Result::ok).ok_or(INVALID)
+    char::decode_utf16([first].into_iter().chain(second)).next().and_then(Result::ok).ok_or(INVALID.into())
 }
 
 const ODD_MAP: &str = "a map has a key without a value";

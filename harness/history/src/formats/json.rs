@@ -1,7 +1,7 @@
 //! Deserializes JSON directly into events and [`Value`]s.
 
 use super::scratch::Scratch;
-use super::{CUT_OFF, Record};
+use super::{Record, SyntaxError};
 use crate::Value;
 use serde_core::de::value::MapDeserializer;
 use serde_core::de::{Deserialize, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -16,7 +16,7 @@ pub(super) fn is_object(text: &str) -> bool {
 }
 
 /// Returns the object at the start of the text, and its length in bytes.
-pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize), String> {
+pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize), SyntaxError> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let record = deserializer.deserialize_map(RecordVisitor(scratch));
     scratch.refuse_excess()?;
@@ -24,7 +24,7 @@ pub(super) fn first(text: &str, scratch: &mut Scratch) -> Result<(Record, usize)
     record.map(|record| (record, length)).map_err(|error| {
         // An ignored number that is cut off, such as `1.`, is reported as invalid.
         let is_cut_off = error.is_eof() || (length == text.len() && !text.ends_with('}'));
-        if is_cut_off { CUT_OFF.to_owned() } else { format!("invalid JSON: {error} of this event") }
+        if is_cut_off { SyntaxError::CutOff } else { format!("invalid JSON: {error} of this event").into() }
     })
 }
 

@@ -4,7 +4,7 @@ use super::edn::Cursor;
 use super::prefix_time::PrefixTimes;
 use super::scratch::Scratch;
 use super::source::Source;
-use super::{BEGINNING, End, Events, NOT_TEXT, NUL, Record, is_nemesis};
+use super::{BEGINNING, End, Events, NOT_TEXT, NUL, Record, SyntaxError, is_nemesis};
 use crate::{Gap, Value};
 
 impl Events<'_> {
@@ -128,7 +128,7 @@ fn find_event(line: &str) -> Option<&str> {
     None
 }
 
-fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
+fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, SyntaxError> {
     let mut cursor = Cursor::new(event, scratch);
     let [process, kind, function] = [cursor.value(0)?, cursor.value(0)?, cursor.value(0)?];
     let mut record = Record { process, kind, function, ..Record::default() };
@@ -139,17 +139,17 @@ fn parse_record(event: &str, scratch: &mut Scratch) -> Result<Record, String> {
         return Ok(record);
     }
     if rest.trim().is_empty() && rest.ends_with('\n') {
-        return Err("the event has no value; write `nil` for none".to_owned());
+        return Err("the event has no value; write `nil` for none".into());
     }
     record.value = cursor.value(0)?;
     // Jepsen separates the value and an error by tabs, and its old versions print strings without quotes.
     let more = cursor.rest().split('\t').next().unwrap_or_default();
     if !more.trim().is_empty() && (record.is("invoke") || record.is("ok")) {
         if more.contains('\0') {
-            return Err(NUL.to_owned());
+            return Err(NUL.into());
         }
         if !rest.starts_with('\t') {
-            return Err("text follows the value; put a string with spaces into quotes".to_owned());
+            return Err("text follows the value; put a string with spaces into quotes".into());
         }
         record.value = rest[..rest.len() - cursor.rest().len() + more.len()].trim().into();
     }

@@ -2,7 +2,7 @@
 
 use super::edn::Cursor;
 use super::scratch::Scratch;
-use super::{CUT_OFF, End, NOT_TEXT};
+use super::{End, NOT_TEXT, SyntaxError};
 use crate::Limits;
 use proofmark_input::text::{DecodeError, Decoder};
 use std::collections::VecDeque;
@@ -97,14 +97,14 @@ impl<'a> Source<'a> {
     }
 
     /// Consumes what a parser reads. If it reaches the end of the text so far, it is run again on more text.
-    pub(super) fn parse<T>(&mut self, parser: impl Fn(&mut Cursor<'_>) -> Result<T, String>) -> Result<T, End> {
+    pub(super) fn parse<T>(&mut self, parser: impl Fn(&mut Cursor<'_>) -> Result<T, SyntaxError>) -> Result<T, End> {
         loop {
             self.scratch.begin_event();
             let mut cursor = Cursor::new(&self.text[self.start..], &mut self.scratch);
             let parsed = parser(&mut cursor);
             // A parser looks up to two bytes ahead.
             let left = cursor.rest().len();
-            if (left < 2 || parsed.as_ref().is_err_and(|problem| problem == CUT_OFF)) && self.double()? {
+            if (left < 2 || matches!(parsed, Err(SyntaxError::CutOff))) && self.double()? {
                 continue;
             }
             if parsed.is_ok() {

@@ -192,10 +192,12 @@ impl Case {
     }
 }
 
-/// A register that may ignore a write, as a user's model.
-struct Forgetful;
+/// A register, as a user's model.
+struct Register {
+    may_ignore_writes: bool,
+}
 
-impl Specification for Forgetful {
+impl Specification for Register {
     type State = Value;
     type Action = (bool, Value);
 
@@ -209,7 +211,8 @@ impl Specification for Forgetful {
     }
 
     fn step(&self, state: &Value, (writes, value): &Self::Action) -> impl IntoIterator<Item = Value> {
-        (*writes || state == value).then(|| [state.clone(), value.clone()]).into_iter().flatten()
+        let ignored = (*writes && self.may_ignore_writes).then(|| state.clone());
+        (*writes || state == value).then(|| value.clone()).into_iter().chain(ignored)
     }
 }
 
@@ -240,25 +243,27 @@ fn longer_cases(model: Model, operations: u8, count: u64) -> impl Iterator<Item 
 }
 
 /// Calls a function with the specification and all steps of a history that has one key.
-fn with_all_steps(case: &Case, history: &RecordedHistory, test: impl FnOnce(&Spec, &[Step<Action>])) {
+fn with_all_steps<T>(case: &Case, history: &RecordedHistory, test: impl FnOnce(&Spec, &[Step<Action>]) -> T) -> T {
     let rules = Rules::of(history, case.model, &case.options);
     let operations = history.operations();
     let indices: Vec<_> = (0..operations.len()).collect();
     let action = |index: usize| rules.action(&operations[index]).unwrap();
-    with_steps(&indices, action, |steps| test(&Spec::of(case.model, &case.options), steps));
+    with_steps(&indices, action, |steps| test(&Spec::of(case.model, &case.options), steps))
 }
 
-/// Returns the verdict of the general search alone, unless that takes long.
-fn searched(spec: &Spec, key: &Key<Action>) -> Option<bool> {
-    searched_within(spec, key, 5_000)
+/// Returns the verdict of the general search alone, unless that takes more steps than the budget.
+fn searched(case: &Case, history: &RecordedHistory, budget: u64) -> Option<bool> {
+    with_all_steps(case, history, |spec, steps| {
+        let (whole, limits) = (Prefix::whole(history), Limits::default());
+        match linearize(spec, Key::new(&whole, steps, &Effort::full(&limits)).searched(), budget) {
+            Linearizability::Unknown => None,
+            found => Some(matches!(found, Linearizability::Linearizable(_))),
+        }
+    })
 }
 
-fn searched_within(spec: &Spec, key: &Key<Action>, budget: u64) -> Option<bool> {
-    match linearize(spec, key.searched(), budget) {
-        Linearizability::Unknown => None,
-        found => Some(matches!(found, Linearizability::Linearizable(_))),
-    }
-}
+/// The budget of a search that may give up.
+const SHORT: u64 = 5_000;
 
 #[test]
 fn verdicts_and_explanations_agree_with_brute_force() {
@@ -270,15 +275,8 @@ fn verdicts_and_explanations_agree_with_brute_force() {
             assert_eq!(result.anomalies.is_empty(), is_valid, "{:?} {history:?} {result:?}", case.options);
             assert!(result.undecided.as_ref().is_none_or(|reason| reason.ends_with("nothing was checked.")));
             verdicts[usize::from(is_valid)] += 1;
-            with_all_steps(&case, &history, |spec, steps| {
-                // The search must decide, since it takes no longer than brute force.
-                let found = searched_within(
-                    spec,
-                    &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())),
-                    100_000_000,
-                );
-                assert_eq!(found, Some(is_valid), "{history:?}");
-            });
+            // The search must decide, since it takes no longer than brute force.
+            assert_eq!(searched(&case, &history, 100_000_000), Some(is_valid), "{history:?}");
             // A count of acquisitions is about operations that are not shown.
             for anomaly in result.anomalies.iter().filter(|it| !format!("{it:?}").contains("the count of")) {
                 let is_proof = !case.brute_force(&history, |index| anomaly.operations.contains(&index));
@@ -301,9 +299,7 @@ fn checks_of_unique_values_agree_with_the_search() {
                 else {
                     return assert!(model == Model::CasRegister && case.options.failed_cas_compares, "{history:?}");
                 };
-                if let Some(is_valid) =
-                    searched(spec, &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())))
-                {
+                if let Some(is_valid) = searched(&case, &history, SHORT) {
                     let anomaly = finding.refutation(&Prefix::whole(&history), steps);
                     assert_eq!(anomaly.is_none(), is_valid, "{history:?} {anomaly:?}");
                     verdicts[usize::from(is_valid)] += 1;
@@ -320,15 +316,10 @@ fn checks_of_transactions_and_strings_agree_with_the_search() {
     for model in [Model::MultiRegister, Model::Kv] {
         let mut verdicts = [0, 0];
         for (case, history) in longer_cases(model, 24, 200) {
-            with_all_steps(&case, &history, |spec, steps| {
-                if let Some(is_valid) =
-                    searched(spec, &Key::new(&Prefix::whole(&history), steps, &Effort::full(&Limits::default())))
-                {
-                    let result = check(&history, model, &case.options, &Limits::default()).unwrap();
-                    assert_eq!(result.anomalies.is_empty(), is_valid, "{history:?} {result:?}");
-                    verdicts[usize::from(is_valid)] += 1;
-                }
-            });
+            let Some(is_valid) = searched(&case, &history, SHORT) else { continue };
+            let result = check(&history, model, &case.options, &Limits::default()).unwrap();
+            assert_eq!(result.anomalies.is_empty(), is_valid, "{history:?} {result:?}");
+            verdicts[usize::from(is_valid)] += 1;
         }
         assert!(verdicts.iter().all(|&count| count > 20), "{model:?}: {verdicts:?}");
     }
@@ -346,7 +337,7 @@ fn sweeps_of_each_precision_agree_with_the_search() {
             with_all_steps(&case, &history, |spec, steps| {
                 let whole = Prefix::whole(&history);
                 let key = Key::new(&whole, steps, &effort);
-                let Some(is_valid) = searched(spec, &key) else { return };
+                let Some(is_valid) = searched(&case, &history, SHORT) else { return };
                 verdicts[usize::from(is_valid)] += 1;
                 if model == Model::Kv {
                     let verdict = strings::with_key(&whole, steps, &effort, &mut |key, spec| {
@@ -396,7 +387,7 @@ fn the_values_that_an_explanation_names_include_all_possible_ones() {
             count += 1;
             for value in (0..3).map(Value::from).chain([Value::NIL]) {
                 let is_named = named.split(" or ").any(|name| name == value.brief());
-                let repaired = ending_with_read(&history, sentence.operations[0], &value);
+                let repaired = prefix(&history, sentence.operations[0], Some(&value));
                 assert!(is_named || !case.brute_force(&repaired, |_| true), "{value} {history:?} {result:?}");
             }
         }
@@ -404,20 +395,22 @@ fn the_values_that_an_explanation_names_include_all_possible_ones() {
     assert!(count > 4, "{count}");
 }
 
-/// Returns the events up to the completion of an operation, which becomes a read of `value`. Operations that fail later
-/// are left out.
-fn ending_with_read(history: &RecordedHistory, last: usize, value: &Value) -> RecordedHistory {
+/// Returns the events up to the completion of an operation, which becomes a read if `read` has a value. Operations that
+/// complete later have no result, and those that fail later are left out.
+fn prefix(history: &RecordedHistory, last: usize, read: Option<&Value>) -> RecordedHistory {
     let mut builder = HistoryBuilder::new();
-    let operations = history.operations();
-    let end = operations[last].completed().unwrap();
+    let end = history.operations()[last].completed().unwrap();
     let mut ids = BTreeMap::new();
     for position in 0..=end {
-        for (index, it) in operations.iter().enumerate() {
-            let (function, output) = if index == last { ("read", value) } else { (it.function(), it.output()) };
+        for (index, it) in history.operations().iter().enumerate() {
+            let (function, outcome, output) = match read {
+                Some(value) if index == last => ("read", Outcome::Ok, value),
+                _ => (it.function(), it.outcome(), it.output()),
+            };
             if it.invoked() == position && (it.outcome() != Outcome::Fail || it.completed() <= Some(end)) {
-                ids.insert(index, builder.invoke(0, function, it.input().clone(), Place::UNKNOWN));
+                let process = history.processes()[it.process()].clone();
+                ids.insert(index, builder.invoke(process, function, it.input().clone(), Place::UNKNOWN));
             } else if it.completed() == Some(position) {
-                let outcome = if index == last { Outcome::Ok } else { it.outcome() };
                 builder.complete(ids[&index], outcome, output.clone(), Place::UNKNOWN);
             }
         }
@@ -431,7 +424,7 @@ fn a_non_deterministic_model_agrees_with_brute_force() {
     for (case, history) in cases(Model::Register) {
         let case = Case { options: Options::default(), ..case };
         let is_valid = case.brute_force(&history, |index| history.operations()[index].function() == "read");
-        let result = check_with(&history, &Forgetful, &Limits::default()).unwrap();
+        let result = check_with(&history, &Register { may_ignore_writes: true }, &Limits::default()).unwrap();
         assert_eq!(result.validity() != Validity::Violated, is_valid, "{history:?}");
         verdicts[usize::from(is_valid)] += 1;
     }

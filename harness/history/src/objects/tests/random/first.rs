@@ -2,25 +2,6 @@
 
 use super::*;
 
-/// Returns the events up to the completion of an operation. Those that complete later have no result, and those that
-/// fail later are left out.
-fn prefix(history: &RecordedHistory, last: usize) -> RecordedHistory {
-    let mut builder = HistoryBuilder::new();
-    let end = history.operations()[last].completed().unwrap();
-    let mut ids = BTreeMap::new();
-    for position in 0..=end {
-        for (index, it) in history.operations().iter().enumerate() {
-            if it.invoked() == position && (it.outcome() != Outcome::Fail || it.completed() <= Some(end)) {
-                let process = history.processes()[it.process()].clone();
-                ids.insert(index, builder.invoke(process, it.function(), it.input().clone(), Place::UNKNOWN));
-            } else if it.completed() == Some(position) {
-                builder.complete(ids[&index], it.outcome(), it.output().clone(), Place::UNKNOWN);
-            }
-        }
-    }
-    builder.finish()
-}
-
 /// Returns the operations that have a completion, in the order of their completions.
 fn by_completion(history: &RecordedHistory) -> Vec<usize> {
     let operations = history.operations();
@@ -45,7 +26,7 @@ fn the_blamed_response_is_the_first_that_brute_force_cannot_explain() {
         let mut count = 0;
         for (case, history) in cases(model) {
             let Some(blamed) = blamed(&case, &history) else { continue };
-            let is_unexplained = |&last: &usize| !case.brute_force(&prefix(&history, last), |_| true);
+            let is_unexplained = |&last: &usize| !case.brute_force(&prefix(&history, last, None), |_| true);
             assert_eq!(Some(blamed), by_completion(&history).into_iter().find(is_unexplained), "{model:?} {history:?}");
             count += 1;
         }
@@ -59,21 +40,14 @@ fn the_blamed_response_is_the_first_that_the_search_cannot_explain() {
     for &model in Model::ALL {
         let mut count = 0;
         for (case, history) in longer_cases(model, 30, 80) {
-            let has_order = |history: &RecordedHistory| {
-                let mut verdict = None;
-                with_all_steps(&case, history, |spec, steps| {
-                    verdict =
-                        searched(spec, &Key::new(&Prefix::whole(history), steps, &Effort::full(&Limits::default())));
-                });
-                verdict
-            };
+            let has_order = |history: &RecordedHistory| searched(&case, history, SHORT);
             if has_order(&history) != Some(false) {
                 continue;
             }
             let blamed = blamed(&case, &history).unwrap();
             let before = by_completion(&history).into_iter().take_while(|&index| index != blamed).last();
-            assert_ne!(has_order(&prefix(&history, blamed)), Some(true), "{model:?} {history:?}");
-            let earlier = before.and_then(|last| has_order(&prefix(&history, last)));
+            assert_ne!(has_order(&prefix(&history, blamed, None)), Some(true), "{model:?} {history:?}");
+            let earlier = before.and_then(|last| has_order(&prefix(&history, last, None)));
             assert_ne!(earlier, Some(false), "{model:?} {history:?}");
             count += 1;
         }
@@ -88,31 +62,11 @@ fn the_first_of_many_stale_reads_is_named_and_its_key_comes_first() {
     let history = RecordedHistory::parse(&sequential(&operations).replace("; ", "\n")).unwrap().split_keys().unwrap();
     let results = [
         check(&history, Model::Register, &Options::default(), &Limits::default()).unwrap(),
-        check_with(&history, &Plain, &Limits::default()).unwrap(),
+        check_with(&history, &Register { may_ignore_writes: false }, &Limits::default()).unwrap(),
     ];
     for result in results {
         let shown: Vec<_> = result.anomalies.iter().map(|anomaly| anomaly.operations.last().copied()).collect();
         assert_eq!(shown, [Some(4), Some(104)], "{result:?}");
-    }
-}
-
-/// A register, as a user's model.
-struct Plain;
-
-impl Specification for Plain {
-    type State = Value;
-    type Action = (bool, Value);
-
-    fn initial(&self) -> Value {
-        Value::NIL
-    }
-
-    fn action(&self, operation: &Operation) -> Result<Option<Self::Action>, String> {
-        Forgetful.action(operation)
-    }
-
-    fn step(&self, state: &Value, (writes, value): &Self::Action) -> impl IntoIterator<Item = Value> {
-        (*writes || state == value).then(|| value.clone())
     }
 }
 
