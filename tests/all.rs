@@ -29,6 +29,7 @@ mod models;
 mod own_crate;
 mod pages;
 mod pictures;
+mod program;
 mod project;
 mod readme;
 mod recorded_runs;

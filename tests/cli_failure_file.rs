@@ -1,29 +1,14 @@
 //! The file of a failure works in a downloaded report, without its property, and in a program that lacks its model.
 
+use crate::program::expect;
 use proofmark_harness::cli;
 use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Saved;
+use proofmark_test_support::assert_contains;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
 use std::{env, fs, thread};
-
-/// Runs a command that must end with this code, and returns both its outputs.
-#[track_caller]
-fn run(directory: &Path, command: &str, code: i32) -> String {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    let output = program.current_dir(directory).args(command.split(' ')).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert_eq!(output.status.code(), Some(code), "{command}: {text}");
-    text
-}
-
-#[track_caller]
-fn assert_contains(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part:?} is missing in:\n{text}");
-    }
-}
 
 /// Returns a counterexample in which two values are chosen.
 fn two_values() -> Value {
@@ -45,7 +30,7 @@ fn the_commands_of_a_report_work_in_its_directory() {
         let here = tempfile::tempdir().unwrap();
         // Only the report leaves a machine of CI, and there the store may not even be writable.
         fs::write(here.path().join(".proofmark"), "").unwrap();
-        run(here.path(), &format!("{command} --report report --junit report/junit.xml"), code);
+        expect(here.path(), &format!("{command} --report report --junit report/junit.xml"), code);
 
         let report = here.path().join("report");
         let junit = fs::read_to_string(report.join("junit.xml")).unwrap();
@@ -53,9 +38,9 @@ fn the_commands_of_a_report_work_in_its_directory() {
         let page = fs::read_to_string(report.join("index.html")).unwrap();
         assert_contains(&page, &[&format!("href=\"counterexamples/{id}.json\""), &format!("counterexample-{id}.html")]);
 
-        run(&report, &format!("replay {id}"), code);
-        run(here.path(), &format!("replay report/counterexamples/{id}.json"), code);
-        run(&report, &format!("pin {id}"), 0);
+        expect(&report, &format!("replay {id}"), code);
+        expect(here.path(), &format!("replay report/counterexamples/{id}.json"), code);
+        expect(&report, &format!("pin {id}"), 0);
         let [pinned, uploaded] =
             ["corpus", "counterexamples"].map(|folder| fs::read(report.join(format!("{folder}/{id}.json"))).unwrap());
         assert_eq!(pinned, uploaded);
@@ -97,7 +82,7 @@ fn a_report_has_the_files_of_mutants_with_wrong_evidence() {
         let file = format!("counterexamples/{}", rest.split('"').next().unwrap());
         let saved: Saved = serde_json::from_slice(&fs::read(report.join(&file)).unwrap()).unwrap();
         if let Some(mutant) = saved.mutant {
-            run(&report, &format!("replay {file}"), if saved.model == "two-phase-commit" { 12 } else { 30 });
+            expect(&report, &format!("replay {file}"), if saved.model == "two-phase-commit" { 12 } else { 30 });
             mutants.push(mutant);
         }
     }
@@ -112,19 +97,19 @@ fn a_trace_without_a_property_is_judged_by_the_safety_properties() {
     trace["property"] = json!("");
     trace["kind"] = json!("");
     fs::write(here.join("trace.json"), trace.to_string()).unwrap();
-    assert_contains(&run(here, "replay trace.json", 12), &["agreement is violated"]);
-    run(here, "pin trace.json", 0);
+    assert_contains(&expect(here, "replay trace.json", 12), &["agreement is violated"]);
+    expect(here, "pin trace.json", 0);
     assert_contains(&fs::read_to_string(here.join("corpus/trace.json")).unwrap(), &["\"property\": \"agreement\""]);
 
     trace["mutant"] = Value::Null;
     fs::write(here.join("disabled.json"), trace.to_string()).unwrap();
-    assert_contains(&run(here, "replay disabled.json", 21), &["no longer allows this trace", "is not enabled"]);
+    assert_contains(&expect(here, "replay disabled.json", 21), &["no longer allows this trace", "is not enabled"]);
 
     trace["steps"].as_array_mut().unwrap().pop();
     fs::write(here.join("harmless.json"), trace.to_string()).unwrap();
-    assert_contains(&run(here, "replay harmless.json", 0), &["value 0 is chosen", "no safety property is violated"]);
-    assert_contains(&run(here, "replay harmless.json --format json", 0), &["\"verdict\":\"allowed\""]);
-    assert_contains(&run(here, "pin harmless.json", 2), &["it would test nothing"]);
+    assert_contains(&expect(here, "replay harmless.json", 0), &["value 0 is chosen", "no safety property is violated"]);
+    assert_contains(&expect(here, "replay harmless.json --format json", 0), &["\"verdict\":\"allowed\""]);
+    assert_contains(&expect(here, "pin harmless.json", 2), &["it would test nothing"]);
 }
 
 #[test]
@@ -136,26 +121,29 @@ fn a_program_without_the_model_shows_the_recorded_steps() {
     foreign["explanation"] = json!("two leaders\n::error::\u{1b}[31m");
     fs::write(here.join("foreign.json"), foreign.to_string()).unwrap();
 
-    let output = run(here, "replay foreign.json", 2);
+    let output = expect(here, "replay foreign.json", 2);
     let parts =
         ["2  value 1 is chosen", "{0} -> {0, 1}", "`agreement` is violated", "two leaders", "not checked again"];
     assert_contains(&output, &parts);
     assert!(!output.contains('\u{1b}') && !output.contains("\n  ::error"), "{output}");
 
-    let output = run(here, "replay foreign.json --format json", 2);
+    let output = expect(here, "replay foreign.json --format json", 2);
     let line: Value = serde_json::from_str(output.lines().next().unwrap()).unwrap();
     assert_eq!(line["verdict"], "unchecked");
     assert_eq!(line["steps"], foreign["steps"]);
 
-    assert_contains(&run(here, "pin foreign.json", 2), &["no model is named `Election`"]);
-    assert_contains(&run(here, "explore --at foreign.json --export .", 0), &["not checked again"]);
+    assert_contains(&expect(here, "pin foreign.json", 2), &["no model is named `Election`"]);
+    assert_contains(&expect(here, "explore --at foreign.json --export .", 0), &["not checked again"]);
     assert_contains(&fs::read_to_string(here.join("foreign.html")).unwrap(), &["\"verdict\":\"unchecked\""]);
 
-    assert_contains(&run(here, "explore --at foreign.json --listen 127.0.0.1:0", 2), &["no model is named `Election`"]);
+    assert_contains(
+        &expect(here, "explore --at foreign.json --listen 127.0.0.1:0", 2),
+        &["no model is named `Election`"],
+    );
 
     // The page is named after the file, and its download after the format.
     fs::copy(here.join("foreign.json"), here.join("other.itf.json")).unwrap();
-    run(here, "explore --at other.itf.json --export .", 0);
+    expect(here, "explore --at other.itf.json --export .", 0);
     assert_contains(&fs::read_to_string(here.join("other.itf.html")).unwrap(), &["\"name\":\"other.json\""]);
 
     // A damaged file has no steps to show.
@@ -163,7 +151,7 @@ fn a_program_without_the_model_shows_the_recorded_steps() {
         let mut damaged = foreign.clone();
         damaged[field] = value;
         fs::write(here.join("damaged.json"), damaged.to_string()).unwrap();
-        assert!(run(here, "replay damaged.json", 2).starts_with("error: "));
+        assert!(expect(here, "replay damaged.json", 2).starts_with("error: "));
     }
 }
 
@@ -175,16 +163,16 @@ fn the_failures_of_other_tests_are_shown_and_those_of_nodes_are_pinned() {
     fs::copy(root.join("tests/data/crash-point-pins/d6af6282/unsynced-rename.json"), here.join("crash.json")).unwrap();
     fs::copy(root.join("tests/data/node-pins/bc0cc689/older-log.json"), here.join("nodes.json")).unwrap();
 
-    assert_contains(&run(here, "replay crash.json", 2), &["initially", "not checked again", "of crash points"]);
-    let output = run(here, "replay nodes.json", 2);
+    assert_contains(&expect(here, "replay crash.json", 2), &["initially", "not checked again", "of crash points"]);
+    let output = expect(here, "replay nodes.json", 2);
     assert_contains(&output, &["Deliver", "`no lost decision` is violated", "only its test can repeat"]);
     assert!(!output.contains("nothing changes"), "{output}");
 
-    assert_contains(&run(here, "pin nodes.json", 0), &["add it to its test"]);
-    assert_contains(&run(here, "pin crash.json --format json", 0), &["\"needs_test\":true"]);
+    assert_contains(&expect(here, "pin nodes.json", 0), &["add it to its test"]);
+    assert_contains(&expect(here, "pin crash.json --format json", 0), &["\"needs_test\":true"]);
     assert_eq!(fs::read(here.join("corpus/nodes.json")).unwrap(), fs::read(here.join("nodes.json")).unwrap());
     assert_contains(
-        &run(here, "verify consensus --profile quick", 0),
+        &expect(here, "verify consensus --profile quick", 0),
         &["nodes.json: not run", "crash.json: not run", "2 pinned counterexamples, 2 not run"],
     );
 }
@@ -204,7 +192,7 @@ fn the_default_report_loses_only_those_earlier_failures_that_the_store_has() {
         fs::write(report.join(name), "{}").unwrap();
     }
 
-    run(here.path(), "verify consensus --profile quick", 0);
+    expect(here.path(), "verify consensus --profile quick", 0);
     assert!(store.join("copied.json").exists() && !report.join("copied.json").exists());
     assert!(report.join("edited.json").exists() && report.join("own.json").exists());
 }

@@ -1,13 +1,14 @@
 //! `faults` with a real server: its traces, a machine without namespaces, and signals.
 
+use crate::program::{expect, json};
+use proofmark_test_support::wait_until;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
+use std::fs;
 use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
-use std::{fs, thread};
 use tempfile::TempDir;
 
 /// Both nodes record that they have prepared. When one restarts, it records its crash and the action `restart`.
@@ -46,48 +47,45 @@ model = "two-phase-commit"
 file = "{dir}/trace"
 "#;
 
+const PARTITION: &str = r#"{"kind":"partition","start_ms":0,"end_ms":50,"hosts":["server"],"peers":["replica"]}"#;
 const KILL: &str = r#"{"kind":"kill","start_ms":100,"end_ms":200,"hosts":["server"]}"#;
 
 #[test]
 fn the_traces_of_the_nodes_are_checked_and_saved() {
     let Some(here) = directory(300, KILL) else { return };
-    let json = result(&mut faults(&[], here.path()), 0);
-    assert_eq!(json["trace"], "valid");
-    let json = result(faults(&[], here.path()).args(["--set", "restart=RMChooseToAbort"]), 30);
-    assert_eq!([&json["verdict"], &json["rule"]], ["diverged", "trace"]);
-    let saved = here.path().join(json["directory"].as_str().unwrap());
-    let mut trace = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    trace.args(["trace", "two-phase-commit", "trace-1.jsonl", "trace-2.jsonl"]).current_dir(saved);
-    assert_eq!(trace.output().unwrap().status.code(), Some(30));
-    let json = result(faults(&[], here.path()).args(["--set", "restart=Unknown"]), 20);
-    assert_eq!(json["trace"], "undecided");
+    let result = json(&mut faults(&[], here.path()), 0);
+    assert_eq!(result["trace"], "valid");
+    let result = json(faults(&[], here.path()).args(["--set", "restart=RMChooseToAbort"]), 30);
+    assert_eq!([&result["verdict"], &result["rule"]], ["diverged", "trace"]);
+    let saved = here.path().join(result["directory"].as_str().unwrap());
+    expect(&saved, "trace two-phase-commit trace-1.jsonl trace-2.jsonl", 30);
+    let result = json(faults(&[], here.path()).args(["--set", "restart=Unknown"]), 20);
+    assert_eq!(result["trace"], "undecided");
 }
 
 #[test]
 fn without_namespaces_the_faults_that_are_left_out_are_named() {
-    let partition = r#"{"kind":"partition","start_ms":0,"end_ms":50,"hosts":["server"],"peers":["replica"]}"#;
-    let Some(here) = directory(300, &format!("{partition},{KILL}")) else { return };
+    let Some(here) = directory(300, &format!("{PARTITION},{KILL}")) else { return };
     // This limit belongs to the new user namespace. Where that cannot be created, no limit is needed.
     let wrapper = ["unshare", "-Ur", "sh", "-c", r#"echo 0 > /proc/sys/user/max_user_namespaces && exec "$@""#, "sh"];
     let wrapper = if succeeds(&["unshare", "-Ur", "true"]) { &wrapper[..] } else { &[] };
-    assert_eq!(result(&mut faults(wrapper, here.path()), 20)["verdict"], "incomplete");
-    let json = result(faults(wrapper, here.path()).args(["--accept", "missing-fault:partition"]), 0);
-    assert!(json["repeat"].as_str().unwrap().contains(" --accept missing-fault:partition "), "{json}");
-    let json = result(faults(wrapper, here.path()).arg("--allow-missing-faults"), 0);
-    assert_eq!(json["faults"].as_array().unwrap().len(), 1);
-    let note = json["notes"][0].as_str().unwrap();
+    assert_eq!(json(&mut faults(wrapper, here.path()), 20)["verdict"], "incomplete");
+    let result = json(faults(wrapper, here.path()).args(["--accept", "missing-fault:partition"]), 0);
+    assert!(result["repeat"].as_str().unwrap().contains(" --accept missing-fault:partition "), "{result}");
+    let result = json(faults(wrapper, here.path()).arg("--allow-missing-faults"), 0);
+    assert_eq!(result["faults"].as_array().unwrap().len(), 1);
+    let note = result["notes"][0].as_str().unwrap();
     assert!(note.contains("namespaces are not available") && note.ends_with(": partition."), "{note}");
 }
 
 #[test]
 fn a_missing_tun_device_is_named_instead_of_the_namespaces() {
-    let partition = r#"{"kind":"partition","start_ms":0,"end_ms":50,"hosts":["server"],"peers":["replica"]}"#;
-    let Some(here) = directory(300, &format!("{partition},{KILL}")) else { return };
+    let Some(here) = directory(300, &format!("{PARTITION},{KILL}")) else { return };
     let wrapper = ["unshare", "-Urm", "sh", "-c", r#"mount -t tmpfs none /dev/net && exec "$@""#, "sh"];
     if !succeeds(&[&wrapper[..], &["unshare", "-Un", "true"]].concat()) {
         return proofmark_test_support::skip("hiding a device needs namespaces");
     }
-    let text = result(&mut faults(&wrapper, here.path()), 20).to_string();
+    let text = json(&mut faults(&wrapper, here.path()), 20).to_string();
     assert!(text.contains("since /dev/net/tun cannot be opened (No such file"), "{text}");
     assert!(text.contains("--device /dev/net/tun") && !text.contains("user namespaces"), "{text}");
 }
@@ -104,7 +102,7 @@ fn root_is_dropped_where_namespaces_are_denied() {
     let check = "test $(id -u) = 65534 -a -O {dir} -a -O {dir}/start -a -w test.toml";
     let nodes = format!("[nodes]\ndrop_root = true\nsetup = [['sh', '-c', '{check} && ! unshare -U true']]");
     fs::write(here.path().join("test.toml"), FILE.replace("[nodes]", &nodes)).unwrap();
-    assert_eq!(result(&mut faults(&wrapper, here.path()), 0)["verdict"], "ok");
+    assert_eq!(json(&mut faults(&wrapper, here.path()), 0)["verdict"], "ok");
 }
 
 #[test]
@@ -146,14 +144,14 @@ fn no_process_is_left_after_ctrl_c_or_sigkill() {
         let mut tool = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(tool.stderr.take().unwrap()).lines();
         assert!(jobs > 1 || progress.any(|line| line.unwrap().contains("pause of server")));
-        wait_until(|| states(here.path()).matches('T').count() >= jobs);
+        wait_until("the pauses", || states(here.path()).matches('T').count() >= jobs);
         kill_process_group(Pid::from_child(&tool), signal).unwrap();
         let status = tool.wait().unwrap();
         if signal == Signal::INT {
             assert_eq!((status.code(), states(here.path())), (Some(130), String::new()));
             assert_eq!(fs::read_dir(here.path().join("tmp")).unwrap().count(), 0);
         }
-        wait_until(|| states(here.path()).is_empty());
+        wait_until("the end of all processes", || states(here.path()).is_empty());
     }
 }
 
@@ -180,13 +178,6 @@ fn faults(wrapper: &[&str], here: &Path) -> Command {
     command
 }
 
-#[track_caller]
-fn result(command: &mut Command, code: i32) -> Value {
-    let output = command.args(["--format", "json"]).output().unwrap();
-    assert_eq!(output.status.code(), Some(code), "{output:?}");
-    serde_json::from_slice(&output.stdout).unwrap()
-}
-
 fn succeeds(command: &[&str]) -> bool {
     Command::new(command[0]).args(&command[1..]).output().is_ok_and(|output| output.status.success())
 }
@@ -197,13 +188,4 @@ fn states(directory: &Path) -> String {
     let all = procfs::process::all_processes().unwrap().flatten();
     let inside = all.filter(|process| process.cwd().is_ok_and(|cwd| cwd == directory));
     inside.filter_map(|process| process.stat().ok()).map(|stat| stat.state).collect()
-}
-
-#[track_caller]
-fn wait_until(holds: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !holds() {
-        assert!(started.elapsed() < Duration::from_mins(1), "the condition has not come true");
-        thread::sleep(Duration::from_millis(10));
-    }
 }

@@ -1,19 +1,15 @@
 //! Histories and traces that are wrong or show nothing must fail, and their correct twins must pass.
 
+use crate::program;
 use serde_json::Value;
 use std::fs;
-use std::process::Command;
 
 /// Runs a command on a file with this text. Returns its exit code, and its text, JSON and `JUnit` XML.
 fn run(command: &str, text: &str) -> (i32, [String; 3]) {
     let here = tempfile::tempdir().unwrap();
     fs::write(here.path().join("file"), text).unwrap();
-    let [(code, human), (json_code, json)] = ["human", "json"].map(|format| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-        program.args(command.split_whitespace()).args(["file", "--format", format, "--junit", "results.xml"]);
-        let output = program.current_dir(here.path()).output().unwrap();
-        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
-    });
+    let [(code, human, _), (json_code, json, _)] = ["human", "json"]
+        .map(|format| program::run(here.path(), &format!("{command} file --format {format} --junit results.xml")));
     assert_eq!(code, json_code, "{command}");
     (code, [human, json, fs::read_to_string(here.path().join("results.xml")).unwrap()])
 }

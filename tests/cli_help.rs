@@ -1,7 +1,5 @@
 //! `help`, and the options that each command lists.
 
-use std::process::{Command, Stdio};
-
 #[test]
 fn help_prints_the_same_as_the_option() {
     for command in ["", "check", "replay", "serve", "kv", "kv put", "kv member add", "ring", "ring show"] {
@@ -59,9 +57,6 @@ fn a_command_lists_the_output_options_that_it_accepts() {
 
 /// Runs the program in an empty directory. Returns its exit code, and both its outputs.
 fn run(arguments: &str) -> (i32, String) {
-    let here = tempfile::tempdir().unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    command.args(arguments.split_whitespace()).current_dir(here.path()).env_remove("GITHUB_STEP_SUMMARY");
-    let output = command.stdin(Stdio::null()).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    let (code, out, err) = crate::program::run(tempfile::tempdir().unwrap().path(), arguments);
+    (code, out + &err)
 }

@@ -1,7 +1,6 @@
 //! The `JUnit` files of the commands, as CI systems read them.
 
 use std::fs;
-use std::process::{Command, Stdio};
 
 #[test]
 fn each_element_has_only_the_attributes_that_jenkins_allows() {
@@ -73,11 +72,9 @@ fn run(arguments: &str, code: i32) -> Reports {
     fs::write(here.path().join("valid.log"), format!("{WRITE}1 :invoke :read nil\n1 :ok :read 1\n")).unwrap();
     fs::write(here.path().join("stale.log"), format!("{WRITE}1 :invoke :read nil\n1 :ok :read nil\n")).unwrap();
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    command.args(arguments.split_whitespace()).args(["--junit", "results.xml", "--github", "--quiet"]);
-    let output =
-        command.current_dir(here.path()).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null()).output().unwrap();
-    assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    let (found, output, err) =
+        crate::program::run(here.path(), &format!("{arguments} --junit results.xml --github --quiet"));
+    assert_eq!(found, code, "{arguments}: {output}{err}");
     let xml = fs::read_to_string(here.path().join("results.xml")).unwrap();
-    Reports { xml, output: String::from_utf8(output.stdout).unwrap() }
+    Reports { xml, output }
 }

@@ -1,6 +1,7 @@
 //! `check` with a disk, with checkpoints, on several processes, and as random walks.
 
-use proofmark_test_support::reserve_address;
+use crate::program::{expect, proofmark};
+use proofmark_test_support::{assert_contains, reserve_address};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
@@ -23,9 +24,7 @@ struct Run {
 }
 
 fn start(directory: &Path, arguments: &str) -> Child {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    command.args(["check", "--format", "json", "--quiet"]).args(arguments.split(' '));
-    spawn(command.current_dir(directory))
+    spawn(&mut proofmark(directory, &format!("check --format json --quiet {arguments}")))
 }
 
 fn spawn(command: &mut Command) -> Child {
@@ -177,11 +176,7 @@ fn hosts_search_together_if_they_agree() {
     assert_eq!((worker.code, first.result()), (Some(0), run(here.path(), five).result()));
     let [worker, first] = both([five, "two-phase-commit --bound five --set participants=4"]);
     assert_eq!((worker.code, first.code), (Some(2), Some(2)));
-    assert!(
-        first.errors.contains("process 1: it runs another search: constant participants is `4`"),
-        "{}",
-        first.errors
-    );
+    assert_contains(&first.errors, &["process 1: it runs another search: constant participants is `4`"]);
 }
 
 #[test]
@@ -195,11 +190,8 @@ fn a_lost_host_is_an_error_and_the_search_continues_on_more_processes() {
     finish(worker);
     let lost = finish(first);
     assert_eq!((lost.code, &lost.json["verdict"]), (Some(70), &"incomplete".into()), "{}", lost.errors);
-    assert!(
-        lost.errors.starts_with("error: process 1 (127.0.0.1:") && lost.errors.contains("--resume"),
-        "{}",
-        lost.errors
-    );
+    assert!(lost.errors.starts_with("error: process 1 (127.0.0.1:"), "{}", lost.errors);
+    assert_contains(&lost.errors, &["--resume"]);
     let resumed = run(here.path(), &format!("{EIGHT} --resume saved --processes 3"));
     assert_eq!((resumed.code, &resumed.json["distinct"]), (Some(0), &1_745_408.into()), "{}", resumed.errors);
     assert_eq!(resumed.result(), *OF_EIGHT);
@@ -261,6 +253,5 @@ fn random_walks_find_a_bug_that_can_be_replayed() {
     assert_eq!((found.code, found.result()), (Some(12), run(here.path(), &format!("{broken} --threads 3")).result()));
     let properties = found.json["properties"].as_array().unwrap();
     let id = properties.iter().find_map(|property| property["counterexample"]["id"].as_str()).unwrap();
-    let replayed = finish(spawn(Command::new(env!("CARGO_BIN_EXE_proofmark")).args(["replay", id]).current_dir(&here)));
-    assert_eq!(replayed.code, Some(12), "{}", replayed.errors);
+    expect(here.path(), &format!("replay {id}"), 12);
 }

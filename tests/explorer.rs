@@ -13,8 +13,8 @@ use proofmark_harness::interleave::Runner;
 use proofmark_harness::registry::Registry;
 use proofmark_harness::store::Store;
 use proofmark_models::two_phase::TwoPhase;
-use proofmark_test_support::reserve_address;
-use proofmark_vocabulary::{Catalogued, Checkable, Constants, Plain};
+use proofmark_test_support::{reserve_address, wait_for};
+use proofmark_vocabulary::{Catalogued, Constants, Model, Plain};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -41,13 +41,7 @@ struct Site {
 impl Site {
     fn of(registry: Registry) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let start = StartView {
-            model: registry.models()[0].name.to_owned(),
-            bound: None,
-            set: BTreeMap::new(),
-            mutant: None,
-            counterexample: None,
-        };
+        let start = StartView { model: registry.models()[0].name.to_owned(), ..StartView::default() };
         let store = Store::within(directory.path());
         let desk = ExplorerState::new(Arc::new(registry), store, "proofmark".to_owned(), start);
         let desk = desk.with_runner(Runner::new(env!("CARGO_BIN_EXE_proofmark").into()));
@@ -89,6 +83,12 @@ impl Site {
         let (status, answer) = self.post(path, body);
         assert_eq!(status, 200, "{path} {body}: {answer}");
         answer
+    }
+
+    /// Returns the status of a check, once it is done.
+    fn wait_for_check(&self, case: &str) -> Value {
+        let status = || self.get(&format!("/cases/{case}/check")).1;
+        wait_for("the end of the check", || Some(status()).filter(|status| status["state"] == "done"))
     }
 
     fn state(&self, case: &str, id: &str) -> Value {
@@ -165,12 +165,7 @@ fn states_and_steps_are_those_of_the_check() {
         let (_, begun) = site.post(&format!("/cases/{case}/check"), &json!({}));
         // One as short as this may be over before it is told of.
         assert!(["running", "done"].contains(&text(&begun["state"])), "{begun}");
-        let ended = (0..6_000).find_map(|_| {
-            std::thread::sleep(Duration::from_millis(10));
-            let (_, status) = site.get(&format!("/cases/{case}/check"));
-            (status["state"] == "done").then_some(status)
-        });
-        let ended = ended.expect("it ends");
+        let ended = site.wait_for_check(case);
         assert_eq!(ended["verdict"], "ok", "{ended}");
         assert_eq!(ended["progress"]["distinct"], counts.distinct);
     }
@@ -224,22 +219,14 @@ fn states_and_steps_are_those_of_the_explorer_of_stateright() {
 }
 
 /// Stateright's explorer, on a port of its own as long as the process lives: it has no end.
-fn serve_by_stateright<M>(model: M) -> SocketAddr
-where
-    M: Checkable + Clone,
-{
+fn serve_by_stateright(model: TwoPhase) -> SocketAddr {
     // It takes no listener, and does not tell which port it has bound.
     let address = reserve_address();
     std::thread::spawn(move || {
         let _ = model.checker().serve(address);
     });
-    for _ in 0..6_000 {
-        if agent().get(format!("http://{address}/.status")).call().is_ok() {
-            return address;
-        }
-        std::thread::sleep(Duration::from_millis(10));
-    }
-    panic!("Stateright's explorer does not answer on {address}");
+    wait_for("Stateright's explorer", || agent().get(format!("http://{address}/.status")).call().ok());
+    address
 }
 
 /// A guard explains why an action is disabled, and a path shows where it is enabled.
@@ -336,12 +323,7 @@ fn a_violation_is_found_opened_exported_and_compared() {
     assert_eq!(status, 200, "{opened}");
     let case = text(&opened["case"]);
     site.ask(&format!("/cases/{case}/check"), &json!({}));
-    let ended = (0..6_000).find_map(|_| {
-        std::thread::sleep(Duration::from_millis(10));
-        let (_, status) = site.get(&format!("/cases/{case}/check"));
-        (status["state"] == "done").then_some(status)
-    });
-    let ended = ended.expect("it ends");
+    let ended = site.wait_for_check(case);
     assert_eq!(ended["verdict"], "violated", "{ended}");
     let (_, kept) = site.get("/counterexamples");
     let found = list(&kept["counterexamples"]).iter().find(|row| row["kind"] == "always").expect("it is kept");

@@ -85,28 +85,27 @@ fn kind_of(class: &str) -> String {
     words.collect::<Vec<_>>().join(" ")
 }
 
-/// A bound, and constants that are changed there.
-type Place = (&'static str, &'static [(&'static str, &'static str)]);
-
-fn at<M: Catalogued>((bound, set): Place) -> M {
-    let bound = M::bounds().into_iter().find(|other| other.name == bound).expect("the bound exists");
-    let constants = Constants::choose(&M::constants(), &bound.constants, set.iter().copied());
-    M::new(&constants.expect("the constants exist"), None).expect("the constants fit together")
+/// Returns the model at a place: the name of a bound, and constants that are changed there, such as `ci terms=1`.
+fn at<M: Catalogued>(place: &str) -> (M, Bound) {
+    let mut words = place.split(' ');
+    let name = words.next();
+    let bound = M::bounds().into_iter().find(|bound| Some(bound.name) == name).expect("the bound exists");
+    let constants = Constants::choose(&M::constants(), &bound.constants, words.filter_map(|set| set.split_once('=')));
+    (M::new(&constants.expect("the constants exist"), None).expect("the constants fit together"), bound)
 }
 
 /// Returns the names of the claims, and of those that fail. Returns `None` if the model is not in the scope of this
 /// run, or if the bound is large and the run is not deep.
-fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
-    let is_large =
-        |bound: &Bound| bound.name == place.0 && bound.counts.is_some_and(|counts| counts.distinct > 100_000);
+fn failing<M: Catalogued>(place: &str, dropped: Option<&'static str>) -> Option<(BTreeSet<String>, BTreeSet<String>)> {
     if !scope::includes(M::NAME) {
         return None;
     }
-    if !scope::is_deep() && M::bounds().iter().any(is_large) {
-        proofmark_test_support::leave_to_deep(&[format!("{} at {}", M::NAME, place.0)]);
+    let (model, bound) = at::<M>(place);
+    if !scope::is_deep() && bound.counts.is_some_and(|counts| counts.distinct > 100_000) {
+        proofmark_test_support::leave_to_deep(&[format!("{} at {}", M::NAME, bound.name)]);
         return None;
     }
-    let model = Arc::new(Unfair { model: at::<M>(place), dropped });
+    let model = Arc::new(Unfair { model, dropped });
     let found = check(&model, |_| true, &Options::default(), &()).expect("the options fit");
     assert!(found.cut.is_none());
     let fails = |finding: &Finding| matches!(finding, Finding::Violated(_));
@@ -115,18 +114,33 @@ fn failing<M: Catalogued>(place: Place, dropped: Option<&'static str>) -> Option
     Some((claimed.collect(), failed.map(|property| property.name.clone()).collect()))
 }
 
+/// Asserts that the model has liveness properties at each place, and that all fail if nothing is owed.
+#[track_caller]
+fn assert_all_fail<M: Catalogued>(places: &[&str]) {
+    for place in places {
+        let Some((claimed, failed)) = failing::<M>(place, None) else { continue };
+        assert!(!claimed.is_empty());
+        assert_eq!(claimed, failed, "{place}, nothing owed");
+    }
+}
+
+/// Asserts for each row that at a place, and without one kind of fairness, exactly these properties fail.
+#[track_caller]
+fn assert_needs<M: Catalogued>(rows: &[(&str, &'static str, &[&str])]) {
+    for &(place, dropped, expected) in rows {
+        let Some((_, failed)) = failing::<M>(place, Some(dropped)) else { continue };
+        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place} without {dropped}");
+    }
+}
+
 /// Every liveness property of multi-decree Paxos fails if nothing is owed, and needs each kind of what it states.
 #[test]
 fn paxos_needs_the_fairness_that_it_states() {
-    for bound in ["live", "recovery"] {
-        let Some((claimed, failed)) = failing::<Paxos>((bound, &[]), None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{bound}, nothing owed");
-    }
+    assert_all_fail::<Paxos>(&["live", "recovery"]);
     let proposer: &[&str] =
         &["a lone proposer gets a value chosen", "a lone proposer gets all submitted values chosen"];
     let replica: &[&str] = &["a lagging replica catches up"];
-    for (bound, dropped, expected) in [
+    assert_needs::<Paxos>(&[
         ("live", "BecomeLeader", proposer),
         ("live", "Propose", proposer),
         ("live", "Promise", proposer),
@@ -140,10 +154,7 @@ fn paxos_needs_the_fairness_that_it_states() {
         ("failover", "Learn", &["progress resumes after the leader crashes for good"]),
         // No claim is owed anything of this kind.
         ("live", "Learn", &[]),
-    ] {
-        let Some((_, failed)) = failing::<Paxos>((bound, &[]), Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
-    }
+    ]);
 }
 
 /// Every claim that something comes to pass in Raft fails if nothing is owed, and needs each kind of what it states.
@@ -154,19 +165,14 @@ fn raft_needs_the_fairness_that_it_states() {
     const CATCHES_UP: &str = "a lagging follower catches up";
     const LEFT: &str = "a joint configuration is left";
     const COMPLETES: &str = "a membership change completes";
-    const DISK: Place = ("ci", &[("async-disk", "true")]);
-    const CRASH: Place = ("ci", &[("terms", "1"), ("crashes", "1")]);
+    const DISK: &str = "ci async-disk=true";
+    const CRASH: &str = "ci terms=1 crashes=1";
     const STEPS_DOWN: &str = "a leader hears from a quorum or steps down";
-    let [ci, joint, transfer, quorum, bridge]: [Place; 5] =
-        ["ci", "joint", "transfer", "check-quorum-single", "bridge"].map(|bound| (bound, [].as_slice()));
-    for place in [ci, joint, transfer, quorum, bridge, DISK, CRASH] {
-        let Some((claimed, failed)) = failing::<Raft>(place, None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{place:?}, nothing owed");
-    }
+    let [ci, joint, transfer, quorum, bridge] = ["ci", "joint", "transfer", "check-quorum-single", "bridge"];
+    assert_all_fail::<Raft>(&[ci, joint, transfer, quorum, bridge, DISK, CRASH]);
     let basic: &[&str] = &[ELECTED, COMMITS, CATCHES_UP];
     let of_joint: &[&str] = &[ELECTED, COMMITS, CATCHES_UP, LEFT, COMPLETES];
-    for (place, dropped, expected) in [
+    assert_needs::<Raft>(&[
         (ci, "server goes on", &[ELECTED, COMMITS][..]),
         (ci, "server asks server", basic),
         (ci, "server hears server", basic),
@@ -185,10 +191,7 @@ fn raft_needs_the_fairness_that_it_states() {
         // What is in flight to who is down is in the way of all else, until it is lost.
         (CRASH, "the network moves", basic),
         (ci, "the network moves", &[]),
-    ] {
-        let Some((_, failed)) = failing::<Raft>(place, Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
-    }
+    ]);
 }
 
 /// Every liveness property of the failure detector fails if nothing is owed, and needs each kind of what it states.
@@ -201,23 +204,16 @@ fn the_failure_detector_needs_the_fairness_that_it_states() {
     const LEAVES: &str = "a crashed node is removed from every member list";
     const AGREE: &str = "live nodes agree on every node";
     const SPREADS: &str = "gossip spreads a death until the node is removed";
-    for bound in ["ci", "restart", "rejoin", "false-death", "pair"] {
-        let Some((claimed, failed)) = failing::<FailureDetector>((bound, &[]), None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{bound}, nothing owed");
-    }
-    for (dropped, expected) in [
-        ("Timeout", &[COMPLETENESS, LEAVES, AGREE][..]),
-        ("Probe", &[COMPLETENESS, LEAVES, AGREE]),
-        ("Confirm", &[ENDS, LEAVES, AGREE]),
-        ("Remove", &[LEAVES]),
-        ("Gossip", &[ALIVE_AGAIN, ENDS, ACCURACY, AGREE, SPREADS]),
-        ("Join", &[ALIVE_AGAIN, ACCURACY, AGREE]),
-        ("Stabilise", &[ACCURACY, AGREE]),
-    ] {
-        let Some((_, failed)) = failing::<FailureDetector>(("rejoin", &[]), Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "without {dropped}");
-    }
+    assert_all_fail::<FailureDetector>(&["ci", "restart", "rejoin", "false-death", "pair"]);
+    assert_needs::<FailureDetector>(&[
+        ("rejoin", "Timeout", &[COMPLETENESS, LEAVES, AGREE][..]),
+        ("rejoin", "Probe", &[COMPLETENESS, LEAVES, AGREE]),
+        ("rejoin", "Confirm", &[ENDS, LEAVES, AGREE]),
+        ("rejoin", "Remove", &[LEAVES]),
+        ("rejoin", "Gossip", &[ALIVE_AGAIN, ENDS, ACCURACY, AGREE, SPREADS]),
+        ("rejoin", "Join", &[ALIVE_AGAIN, ACCURACY, AGREE]),
+        ("rejoin", "Stabilise", &[ACCURACY, AGREE]),
+    ]);
 }
 
 /// Every liveness property of distributed transactions fails if nothing is owed, and needs each kind of what it
@@ -226,8 +222,7 @@ fn the_failure_detector_needs_the_fairness_that_it_states() {
 fn transactions_need_the_fairness_that_they_state() {
     const FREED: &str = "an ended transaction holds no lock";
     const ANSWERED: &str = "the application is told the outcome, or that it is unknown";
-    let [single, replicated, contention]: [Place; 3] =
-        ["ci", "replicated", "contention"].map(|bound| (bound, [].as_slice()));
+    let [single, replicated, contention] = ["ci", "replicated", "contention"];
     for place in [single, replicated, contention] {
         let Some((claimed, failed)) = failing::<Transactions>(place, None) else { continue };
         assert_eq!(
@@ -238,7 +233,7 @@ fn transactions_need_the_fairness_that_they_state() {
     }
     let decided: &[&str] = &["AC5 termination", FREED, "non-blocking"];
     let told: &[&str] = &["AC4 non-triviality", "AC5 termination", FREED, "non-blocking"];
-    for (place, dropped, expected) in [
+    assert_needs::<Transactions>(&[
         (replicated, "Vote", &["AC4 non-triviality"][..]),
         (replicated, "Commit", &["AC4 non-triviality"]),
         (replicated, "Tell", &["AC4 non-triviality", "AC5 termination", FREED, "non-blocking", ANSWERED]),
@@ -251,10 +246,7 @@ fn transactions_need_the_fairness_that_they_state() {
         (replicated, "Refuse", &["AC5 termination", "non-blocking"]),
         (replicated, "Restart", &["AC5 termination"]),
         (single, "Restart", decided),
-    ] {
-        let Some((_, failed)) = failing::<Transactions>(place, Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
-    }
+    ]);
 }
 
 /// Every claim that something comes to pass at the lock service fails if nothing is owed, and needs each kind of what it
@@ -264,12 +256,8 @@ fn the_lock_service_needs_the_fairness_that_it_states() {
     const CRASHED: &str = "a crashed holder's lock is freed";
     const RELEASED: &str = "a released lock is freed";
     const WAITER: &str = "waiter 0 is granted, times out or is cancelled";
-    for bound in ["queue", "watch", "faults"] {
-        let Some((claimed, failed)) = failing::<LockService>((bound, &[]), None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{bound}, nothing owed");
-    }
-    for (bound, dropped, expected) in [
+    assert_all_fail::<LockService>(&["queue", "watch", "faults"]);
+    assert_needs::<LockService>(&[
         ("faults", "Tick", &[CRASHED, RELEASED, WAITER][..]),
         ("faults", "Expire", &[CRASHED, RELEASED, WAITER]),
         ("faults", "Receive", &[RELEASED, WAITER]),
@@ -285,10 +273,7 @@ fn the_lock_service_needs_the_fairness_that_it_states() {
         // No claim is owed anything of these kinds.
         ("faults", "GiveUp", &[]),
         ("watch", "Sleep", &[]),
-    ] {
-        let Some((_, failed)) = failing::<LockService>((bound, &[]), Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
-    }
+    ]);
 }
 
 /// Every claim that something comes to pass in sharding fails if nothing is owed, and needs each kind of what it states.
@@ -299,14 +284,10 @@ fn sharding_needs_the_fairness_that_it_states() {
     const ACKNOWLEDGED: &str = "every write is acknowledged";
     const ABORTS: &str = "a handoff to a dead receiver can be aborted";
     const GIVES_UP: &str = "a receiver stops waiting for an aborted handoff";
-    let [crash, disk, chain]: [Place; 3] = ["crash", "disk", "chain-crash"].map(|bound| (bound, [].as_slice()));
-    for place in [crash, disk, chain] {
-        let Some((claimed, failed)) = failing::<Sharding>(place, None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{place:?}, nothing owed");
-    }
+    let [crash, disk, chain] = ["crash", "disk", "chain-crash"];
+    assert_all_fail::<Sharding>(&[crash, disk, chain]);
     let both: &[&str] = &[ENDS, ACKNOWLEDGED];
-    for (place, dropped, expected) in [
+    assert_needs::<Sharding>(&[
         (crash, "Advance", both),
         (crash, "Copy", both),
         (crash, "Receive", both),
@@ -327,10 +308,7 @@ fn sharding_needs_the_fairness_that_it_states() {
         (crash, "Serve", &[ACKNOWLEDGED]),
         // No claim is owed that data are deleted.
         (crash, "CleanUp", &[]),
-    ] {
-        let Some((_, failed)) = failing::<Sharding>(place, Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{place:?} without {dropped}");
-    }
+    ]);
 }
 
 /// Every claim that something comes to pass at the lease lock fails if nothing is owed, and needs each kind of what it
@@ -342,12 +320,8 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
     const OVER: &str = "an expired lease is freed";
     const DELETED: &str = "a delete that arrives frees the lock";
     const WAITER: &str = "waiter 0 is granted, times out or is cancelled";
-    for bound in ["crash", "paused", "watchdog", "fenced-restart", "redlock-paused"] {
-        let Some((claimed, failed)) = failing::<LeaseLock>((bound, &[]), None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{bound}, nothing owed");
-    }
-    for (bound, dropped, expected) in [
+    assert_all_fail::<LeaseLock>(&["crash", "paused", "watchdog", "fenced-restart", "redlock-paused"]);
+    assert_needs::<LeaseLock>(&[
         ("crash", "Tick", &[CRASHED, RELEASED, OVER, WAITER][..]),
         // The key of who has released by a message that is lost comes free in time.
         ("crash", "Arrive", &[CRASHED, OVER, WAITER]),
@@ -359,10 +333,7 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
         ("fenced-restart", "Restart", &[WAITER]),
         // To give up is owed by nobody.
         ("crash", "GiveUp", &[]),
-    ] {
-        let Some((_, failed)) = failing::<LeaseLock>((bound, &[]), Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "{bound} without {dropped}");
-    }
+    ]);
 }
 
 /// Every claim that something comes to pass in Paxos Commit fails if nothing is owed, and needs each kind of what it
@@ -370,25 +341,22 @@ fn the_lease_lock_needs_the_fairness_that_it_states() {
 #[test]
 fn paxos_commit_needs_the_fairness_that_it_states() {
     let all = ["AC4 non-triviality", "AC5 termination", "non-blocking"];
-    let Some((claimed, failed)) = failing::<PaxosCommit>(("ci", &[]), None) else { return };
+    let Some((claimed, failed)) = failing::<PaxosCommit>("ci", None) else { return };
     assert_eq!(claimed, all.map(String::from).into());
     assert_eq!(claimed, failed, "nothing owed");
     let decided = &all[1..];
-    for (dropped, expected) in [
-        ("RMPrepare", &all[..1]),
-        ("Phase1a", decided),
-        ("Phase1b", decided),
-        ("Phase2a", decided),
-        ("Phase2b", &all),
-        ("Commit", &all),
-        ("Abort", decided),
-        ("RMRcvCommitMsg", &all),
-        ("RMRcvAbortMsg", decided),
-        ("Restart", &all[1..2]),
-    ] {
-        let Some((_, failed)) = failing::<PaxosCommit>(("ci", &[]), Some(dropped)) else { continue };
-        assert_eq!(failed, expected.iter().map(ToString::to_string).collect(), "without {dropped}");
-    }
+    assert_needs::<PaxosCommit>(&[
+        ("ci", "RMPrepare", &all[..1]),
+        ("ci", "Phase1a", decided),
+        ("ci", "Phase1b", decided),
+        ("ci", "Phase2a", decided),
+        ("ci", "Phase2b", &all),
+        ("ci", "Commit", &all),
+        ("ci", "Abort", decided),
+        ("ci", "RMRcvCommitMsg", &all),
+        ("ci", "RMRcvAbortMsg", decided),
+        ("ci", "Restart", &all[1..2]),
+    ]);
 }
 
 /// Every claim that something comes to pass in a failover fails if nothing is owed, and needs each kind of what it
@@ -401,12 +369,8 @@ fn failover_needs_the_fairness_that_it_states() {
     const RELEASED: &str = "a released lock is freed";
     const STEPS_DOWN: &str = "a refused master steps down";
     const DECIDED: [&str; 2] = ["AC5 termination", "non-blocking"];
-    let [crash, restart]: [Place; 2] = ["crash", "restart"].map(|bound| (bound, [].as_slice()));
-    for place in [crash, restart] {
-        let Some((claimed, failed)) = failing::<Failover>(place, None) else { continue };
-        assert!(!claimed.is_empty());
-        assert_eq!(claimed, failed, "{place:?}, nothing owed");
-    }
+    let [crash, restart] = ["crash", "restart"];
+    assert_all_fail::<Failover>(&[crash, restart]);
     for (place, dropped, decides, expected) in [
         (crash, "TakeOver", true, &[REPLACED, GRANT, RELEASED][..]),
         (crash, "ReadLog", true, &[CRASHED, REPLACED, GRANT, RELEASED]),

@@ -263,37 +263,3 @@ proptest! {
         prop_assert_eq!(found.verdict, ConformVerdict::Ok, "{:?}", found.divergence);
     }
 }
-
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(60))]
-
-    /// Whatever is in the file, it is judged or refused: no panic.
-    #[test]
-    fn no_damaged_trace_is_a_panic(
-        is_raft: bool,
-        damage in prop::collection::vec((any::<prop::sample::Index>(), 0..4_u8, any::<u8>()), 1..6),
-    ) {
-        thread_local! {
-            static SOUND: [(&'static str, String); 2] = ["two-phase-commit", "raft"].map(|name| {
-                (name, recorded(registry().find_system(name).unwrap(), 5))
-            });
-        }
-        let (name, text) = SOUND.with(|sound| sound[usize::from(is_raft)].clone());
-        let mut text = text.into_bytes();
-        for (place, how, byte) in damage {
-            if text.is_empty() {
-                break;
-            }
-            let at = place.index(text.len());
-            match how {
-                0 => text[at] = byte,
-                1 => drop(text.remove(at)),
-                2 => text.insert(at, b"0123456789,:[]{}\"n\n"[usize::from(byte) % 19]),
-                _ => text.truncate(at.max(1)),
-            }
-        }
-        let registry = registry();
-        let system = registry.find_system(name).unwrap();
-        let _ = system.links.validate("trace", &String::from_utf8_lossy(&text));
-    }
-}

@@ -167,9 +167,9 @@ mod disks {
 #[cfg(target_os = "linux")]
 mod processes {
     use super::*;
+    use proofmark_test_support::wait_until;
     use rustix::process::{Pid, Signal, kill_process};
     use std::process::Stdio;
-    use std::time::{Duration, Instant};
 
     #[test]
     fn the_trace_of_a_divergence_can_be_checked_again() {
@@ -197,12 +197,11 @@ mod processes {
 
     /// Waits for a condition on the number of processes whose working directory is within `directory`.
     fn wait_for_processes(directory: &Path, holds: impl Fn(usize) -> bool) {
-        let (started, directory) = (Instant::now(), directory.canonicalize().unwrap());
+        let directory = directory.canonicalize().unwrap();
         let is_within =
             |entry: &fs::DirEntry| entry.path().join("cwd").read_link().is_ok_and(|cwd| cwd.starts_with(&directory));
-        while !holds(fs::read_dir("/proc").unwrap().flatten().filter(is_within).count()) {
-            assert!(started.elapsed() < Duration::from_mins(1));
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_until("a number of processes", || {
+            holds(fs::read_dir("/proc").unwrap().flatten().filter(is_within).count())
+        });
     }
 }

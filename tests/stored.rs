@@ -9,10 +9,11 @@ mod scripts;
 mod server_lists;
 mod traces;
 
+use crate::program::{json, proofmark};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use tempfile::TempDir;
 
 /// Returns the path of a file in `tests/data`.
@@ -42,23 +43,14 @@ impl Directory {
     }
 
     fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-        command.args(arguments.split(' ')).args(["--format", "json"]).current_dir(&self.0).stdin(Stdio::null());
-        command
+        proofmark(self.0.path(), arguments)
     }
 
     /// Runs the program, requires an exit code, and returns the JSON that it has printed.
     #[track_caller]
     fn run(&self, arguments: &str, code: i32) -> Value {
-        result_of(&mut self.command(arguments), code)
+        json(&mut self.command(arguments), code)
     }
-}
-
-#[track_caller]
-fn result_of(command: &mut Command, code: i32) -> Value {
-    let output = command.output().unwrap();
-    assert_eq!(output.status.code(), Some(code), "{command:?}: {output:?}");
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{command:?}: {error}: {output:?}"))
 }
 
 /// Returns a file's name without its folders.

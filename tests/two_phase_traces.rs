@@ -1,15 +1,14 @@
 //! Traces of two-phase commit with up to 16 participants.
 
+use crate::program::{finish, proofmark};
 use std::path::Path;
-use std::process::Command;
 
 /// Returns the exit code and the output of `trace`.
 fn trace(file: &Path, participants: &str) -> (i32, String) {
     let directory = tempfile::tempdir().unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_proofmark"));
-    command.current_dir(&directory).args(["trace", "two-phase-commit", "--bound", "textbook", "--set"]);
-    let output = command.arg(format!("participants={participants}")).arg(file).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    let arguments = format!("trace two-phase-commit --bound textbook --set participants={participants}");
+    let (code, out, err) = finish(proofmark(directory.path(), &arguments).arg(file));
+    (code, out + &err)
 }
 
 /// Participants may abort unrecorded, which makes millions of states possible.

@@ -4,7 +4,6 @@ use super::{Claims, assert_no_flaws, case, check_property};
 use crate::scope;
 use proofmark_harness::check::Counterexample;
 use proofmark_harness::registry::{ModelEntry, MutantEntry};
-use proofmark_harness::verdict::PropertyVerdict;
 use proofmark_vocabulary::{Link, Value};
 use rayon::prelude::*;
 
@@ -17,7 +16,6 @@ pub(crate) struct Story {
     loop_steps: &'static [&'static str],
     absent_steps: &'static [&'static str],
     final_values: &'static [&'static str],
-    is_unreachable: bool,
     /// Constants that are changed unless the run is deep.
     reduction: &'static str,
     is_deep_only: bool,
@@ -47,7 +45,6 @@ impl Story {
             loop_steps: &[],
             absent_steps: &[],
             final_values: &[],
-            is_unreachable: false,
             reduction: "",
             is_deep_only: false,
         }
@@ -72,11 +69,6 @@ impl Story {
     /// must match the whole of a path and its value.
     pub(crate) const fn ends_with(self, final_values: &'static [&'static str]) -> Self {
         Self { final_values, ..self }
-    }
-
-    /// Requires that no state satisfies the `can` property. Such a failure has no counterexample.
-    pub(crate) const fn unreachable(self) -> Self {
-        Self { is_unreachable: true, ..self }
     }
 
     /// Shortens a long search by changing constants, such as `requests=0`. A deep run searches the bound itself.
@@ -110,10 +102,6 @@ impl Story {
             return self.compare(&found.behaviour).map_err(|flaw| format!("{flaw}\n{}", describe(&found.behaviour)));
         }
 
-        let is_unmet = judged.kind == "can" && judged.verdict == self.subject.verdict_if_unreachable();
-        if self.is_unreachable && is_unmet {
-            return Ok(());
-        }
         Err(format!("`{}` has no counterexample, and the verdict {:?}", judged.name, judged.verdict))
     }
 
@@ -150,15 +138,6 @@ impl Story {
             }
         }
         Ok(())
-    }
-}
-
-impl Subject {
-    fn verdict_if_unreachable(self) -> PropertyVerdict {
-        match self {
-            Subject::Mutant(_) => PropertyVerdict::Unmet,
-            Subject::ExpectedFailure { .. } => PropertyVerdict::Expected,
-        }
     }
 }
 
@@ -243,7 +222,7 @@ fn a_counterexample_of_another_story_is_noticed() {
         (STORY.repeats(&["decides to commit"]), "the loop lacks"),
         (STORY.without(&["participant * aborts"]), "must not occur"),
         (STORY.ends_with(&["tm_state = commit"]), "does not end with"),
-        (STORY.steps(&[]).unreachable(), "requires no step"),
+        (STORY.steps(&[]), "requires no step"),
     ] {
         let flaw = story.check(entry).unwrap_err();
         assert!(flaw.contains(expected), "{flaw}");

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 const SHARED_FEATURES: &str = "shared-features";
 
 /// Folders whose crates are reused. `impl` is compiled again, because users run it without the feature `mutants`.
-const REUSED: &[&str] = &["check", "core", "harness", "recorder", "ring", "vocabulary"];
+const REUSED: &[&str] = &["core", "harness", "recorder", "ring", "vocabulary"];
 
 /// Writes the workspace, and returns the directories of the projects in it.
 pub(super) fn generate() -> Vec<PathBuf> {

@@ -1,6 +1,6 @@
 //! Test files and plans of `faults`. Scripts in this folder play the programs that the test files name.
 
-use super::{Directory, data, name, read_json, result_of};
+use super::{Directory, data, name, read_json};
 use proofmark_scenario::Plan;
 use proofmark_test_support::{has_ptrace, report_missing};
 use serde_json::{Value, json};
@@ -96,7 +96,7 @@ impl FaultTest {
         let others = env::var_os("PATH").unwrap_or_default();
         let path = env::join_paths([self.directory.join("programs")].into_iter().chain(env::split_paths(&others)));
         let mut command = self.directory.command(&format!("faults set.toml --plan {}", name(plan)));
-        result_of(command.args(options).env("PATH", path.unwrap()), code)
+        crate::program::json(command.args(options).env("PATH", path.unwrap()), code)
     }
 }
 
