@@ -2,7 +2,7 @@
 
 mod share;
 
-use proofmark_base::limits::safe_share_of;
+use proofmark_base::limits::{MemoryLimits, safe_share_of};
 pub(crate) use share::Share;
 use sysinfo::{MemoryRefreshKind, Pid, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System};
 
@@ -49,41 +49,16 @@ pub fn high_water() -> u64 {
 /// exhausted: its present size and what is available. Page cache is available. It is at most half of what `ulimit -v`
 /// and `ulimit -d` allow. `None` if the platform does not report its memory.
 pub fn attainable() -> Option<u64> {
-    let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
-    let machine = System::new_with_specifics(what).ok()?;
-    if machine.total_memory() == 0 {
-        return None;
-    }
-    let available = machine.available_memory().min(available_in_groups().unwrap_or(u64::MAX));
-    let mappable = limit_of_mappings().unwrap_or(u64::MAX);
+    let MemoryLimits { available, address_space, data } = MemoryLimits::read();
+    let available = available.or_else(available_by_sysinfo)?;
+    let mappable = address_space.into_iter().chain(data).min().unwrap_or(u64::MAX);
     Some((resident() + available).min(mappable / MAPPED_PER_RESIDENT_BYTE))
 }
 
-/// Returns the lower of the limits on the address space and on data. An allocation beyond it aborts the process.
-#[cfg(target_os = "linux")]
-fn limit_of_mappings() -> Option<u64> {
-    use procfs::process::{LimitValue, Process};
-    let limits = Process::myself().ok()?.limits().ok()?;
-    let bytes = |limit| match limit {
-        LimitValue::Value(bytes) => Some(bytes),
-        LimitValue::Unlimited => None,
-    };
-    [limits.max_address_space.soft_limit, limits.max_data_size.soft_limit].into_iter().filter_map(bytes).min()
-}
-
-#[cfg(not(target_os = "linux"))]
-fn limit_of_mappings() -> Option<u64> {
-    None
-}
-
-#[cfg(target_os = "linux")]
-fn available_in_groups() -> Option<u64> {
-    proofmark_input::cgroups::available_memory()
-}
-
-#[cfg(not(target_os = "linux"))]
-fn available_in_groups() -> Option<u64> {
-    None
+fn available_by_sysinfo() -> Option<u64> {
+    let what = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
+    let machine = System::new_with_specifics(what).ok()?;
+    (machine.total_memory() > 0).then(|| machine.available_memory())
 }
 
 /// The default of `--memory`: so much that the kernel's killer never acts before the search ends as

@@ -2,7 +2,7 @@
 //!
 //! All runs and tests share the program's memory. So the limit is that of the whole program, as in the checker.
 
-use proofmark_base::limits::safe_share_of;
+use proofmark_base::limits::{MemoryLimits, safe_share_of};
 use proofmark_hooks::outside;
 use std::fs::File;
 use std::io::Read;
@@ -41,7 +41,7 @@ impl Limits {
     pub(crate) fn get() -> Self {
         static LIMITS: LazyLock<Limits> = LazyLock::new(|| {
             let share = |bytes: Option<u64>| bytes.map_or(u64::MAX, safe_share_of);
-            let (available, address_space) = read_limits();
+            let MemoryLimits { available, address_space, .. } = MemoryLimits::read();
             let attainable = available.zip(Usage::read()).map(|(available, usage)| available + usage.resident);
             Limits { resident: share(attainable), mapped: share(address_space) }
         });
@@ -95,27 +95,6 @@ impl Usage {
         };
         Some(Self { resident: bytes(b"VmRSS:")?, mapped: bytes(b"VmSize:")? })
     }
-}
-
-/// Returns the bytes that the machine and the control groups have left, and the size of the address space.
-#[cfg(target_os = "linux")]
-fn read_limits() -> (Option<u64>, Option<u64>) {
-    use procfs::process::{LimitValue, Process};
-    use procfs::{Current, Meminfo};
-
-    let in_machine = Meminfo::current().ok().and_then(|machine| machine.mem_available);
-    let in_groups = proofmark_input::cgroups::available_memory();
-    let limits = Process::myself().and_then(|process| process.limits());
-    let address_space = match limits.map(|limits| limits.max_address_space.soft_limit) {
-        Ok(LimitValue::Value(bytes)) => Some(bytes),
-        _ => None,
-    };
-    (in_machine.into_iter().chain(in_groups).min(), address_space)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn read_limits() -> (Option<u64>, Option<u64>) {
-    (None, None)
 }
 
 /// The reason why a run has ended at the limit.
