@@ -168,7 +168,7 @@ impl Recorder {
             if self.options.announced_point == Some(log.points.len()) {
                 output::announce_crash();
             }
-            // A snapshot does this too, and the run must not depend on whether it has one.
+            // A snapshot needs this, and the run must not depend on whether it has one.
             disk.record_closes();
             let disk = if needs_disk { Some(disk.snapshot()) } else { None };
             log.points.push(Point { stage, calls, place, disk, clock_ms });

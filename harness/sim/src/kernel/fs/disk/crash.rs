@@ -57,9 +57,8 @@ impl Disk {
         self.fork_with(Model::new(self.model.clone()))
     }
 
-    /// Records the closed files, and returns a snapshot.
+    /// Returns a snapshot. The caller must first [record the closes](Self::record_closes).
     pub(crate) fn snapshot(&mut self) -> Snapshot {
-        self.record_closes();
         let empty = Model::new(proofmark_scenario::disk::Disk::new(self.model.settings()));
         Snapshot { files: self.fork_with(empty), model: self.model.snapshot(), stamp: self.stamp() }
     }
@@ -283,6 +282,7 @@ mod tests {
             for step in 0..300 {
                 change_randomly(&mut disk, &mut rng);
                 disk.advance(step * 20);
+                disk.record_closes();
                 copies.push((disk.snapshot(), disk.fork()));
             }
 
