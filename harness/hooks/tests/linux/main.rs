@@ -6,6 +6,8 @@
 mod allocator;
 mod crash_points;
 mod differential;
+mod directory_streams;
+mod disks;
 mod mappings;
 mod support;
 mod unhooked;

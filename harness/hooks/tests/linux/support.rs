@@ -1,7 +1,7 @@
 //! Runs blocking code on a simulated host, and maps files.
 
 use proofmark_sim::internal::GAP_OF_PLATFORM;
-use proofmark_sim::{Fault, FaultKind, Plan, Reply, Report, Simulation, Verdict, workload};
+use proofmark_sim::{Cluster, Fault, FaultKind, Plan, Reply, Report, Simulation, Verdict, workload};
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
 use std::path::Path;
@@ -10,10 +10,34 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use std::{future, io, ptr};
 
+/// Returns a simulation of the server `a`, which `add_server` adds. Its clients ask it nothing.
+pub fn simulation(add_server: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
+    let simulation = Simulation::new(move |cluster| {
+        add_server(cluster);
+        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
+        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
+    });
+    simulation.accept(GAP_OF_PLATFORM).timeout(Duration::from_millis(20))
+}
+
+/// Returns a fault of the server `a`.
+pub fn fault(kind: FaultKind, start_ms: u64, end_ms: u64) -> Fault {
+    let mut fault = Fault::new(kind, start_ms, end_ms);
+    fault.hosts = vec!["a".to_owned()];
+    fault
+}
+
+/// Replays a plan, which must pass.
+#[track_caller]
+pub fn passes(simulation: &Simulation, plan: &Plan) {
+    let report = simulation.replay(plan).unwrap();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+}
+
 /// Calls a function on a thread at each start of a host. A fault strikes after half of the duration.
 ///
 /// The function gets an empty directory that also exists on the real disk, and must stay empty there.
-pub fn run(duration_ms: u64, fault: Option<FaultKind>, work: impl Fn(&Path) + Send + Sync + 'static) -> Report {
+pub fn run(duration_ms: u64, kind: Option<FaultKind>, work: impl Fn(&Path) + Send + Sync + 'static) -> Report {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().to_owned();
     let unfinished = Arc::new(AtomicU64::new(0));
@@ -25,7 +49,7 @@ pub fn run(duration_ms: u64, fault: Option<FaultKind>, work: impl Fn(&Path) + Se
     });
 
     let of_setup = Arc::clone(&unfinished);
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = simulation(move |cluster| {
         of_setup.store(0, Ordering::Relaxed);
         let work = Arc::clone(&work);
         cluster.server("a", async move || {
@@ -33,21 +57,9 @@ pub fn run(duration_ms: u64, fault: Option<FaultKind>, work: impl Fn(&Path) + Se
             tokio::task::spawn_blocking(move || work()).await?;
             future::pending::<io::Result<()>>().await
         });
-        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
-        cluster.clients(1, workload::unique_ids(), async |_| Ok(()), new_id);
     });
-    let faults = fault.into_iter().map(|kind| {
-        let mut fault = Fault::new(kind, duration_ms / 2, duration_ms / 2 + 1);
-        fault.hosts = vec!["a".to_owned()];
-        fault
-    });
-    let plan = Plan::new(0, duration_ms, faults.collect());
-    let report = simulation
-        .accept(GAP_OF_PLATFORM)
-        .timeout(Duration::from_millis(20))
-        .quiet_time(Duration::ZERO)
-        .replay(&plan)
-        .unwrap();
+    let faults = kind.into_iter().map(|kind| fault(kind, duration_ms / 2, duration_ms / 2 + 1));
+    let report = simulation.quiet_time(Duration::ZERO).replay(&Plan::new(0, duration_ms, faults.collect())).unwrap();
 
     assert!(report.verdict() != Verdict::Ok || unfinished.load(Ordering::Relaxed) == 0, "the run was too short");
     assert_eq!(fs::read_dir(&directory).unwrap().count(), 0, "a call has reached the real disk");

@@ -1,22 +1,18 @@
 //! Makes the same calls of `dirent.h` on Linux and on a simulated host. The same assertions must hold for both.
 
-#![cfg(all(target_os = "linux", target_env = "gnu"))]
-#![expect(unsafe_code, reason = "no safe library makes all these calls")]
-
+use crate::support::{passes, simulation};
 use libc::{DIR, c_long, dirent64};
 use nix::dir::{Dir, Type};
 use nix::errno::Errno;
 use nix::fcntl::OFlag;
 use nix::sys::stat::Mode;
-use proofmark_sim::internal::GAP_OF_PLATFORM;
-use proofmark_sim::{Plan, Reply, Simulation, Verdict, workload};
+use proofmark_sim::Plan;
 use std::ffi::{CStr, CString};
 use std::fs::{self, File};
 use std::mem::offset_of;
 use std::os::fd::AsRawFd;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::time::Duration;
 use std::{future, io, iter, ptr};
 
 /// The names in the directory that each test gets. Only `d` is a further directory.
@@ -35,20 +31,16 @@ fn on_linux_and_simulated(test: fn(&Path)) {
 
     let empty = tempfile::tempdir().unwrap();
     let root = empty.path().join("simulated");
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = simulation(move |cluster| {
         let root = root.clone();
         cluster.server("a", async move || {
             run(&root);
             future::pending::<io::Result<()>>().await
         });
-        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
-        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
     });
-    let simulation = simulation.accept(GAP_OF_PLATFORM).timeout(Duration::from_millis(20));
     // The seed decides the order of the entries.
     for seed in 0..4 {
-        let report = simulation.replay(&Plan::new(seed, 20, Vec::new())).unwrap();
-        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+        passes(&simulation, &Plan::new(seed, 20, Vec::new()));
     }
     assert_eq!(fs::read_dir(&empty).unwrap().count(), 0);
 }
@@ -225,7 +217,7 @@ fn each_function_that_the_header_declares_for_a_stream_has_a_hook() {
     let functions: Vec<_> = heads.filter_map(|head| head.rsplit([' ', '*']).next()).collect();
     assert!(functions.contains(&"rewinddir"), "{functions:?}");
 
-    let source = include_str!("../src/symbols/directory_streams.rs");
+    let source = include_str!("../../src/symbols/directory_streams.rs");
     let definitions = source.lines().filter_map(|line| line.trim().strip_prefix("fn ")?.split_once('('));
     let hooks: Vec<_> = definitions.flat_map(|(names, _)| names.split(" | ")).collect();
     for function in functions {

@@ -1,13 +1,11 @@
 //! The calls for disks that the standard library does not make.
 
-#![cfg(all(target_os = "linux", target_env = "gnu"))]
-
+use crate::support::{fault, passes, simulation};
 use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, OFlag, fallocate, openat};
 use nix::sys::stat::Mode;
 use nix::unistd::{sync, syncfs};
-use proofmark_sim::internal::GAP_OF_PLATFORM;
-use proofmark_sim::{Fault, FaultKind, Plan, Reply, Simulation, Verdict, workload};
+use proofmark_sim::{FaultKind, Plan};
 use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::Write;
@@ -18,7 +16,7 @@ use std::{future, io};
 
 /// Runs `before` at the start of a host, and `after` during a full disk or after a crash.
 fn around(kind: FaultKind, before: fn() -> io::Result<()>, after: impl Fn() + Copy + Send + Sync + 'static) {
-    let simulation = Simulation::new(move |cluster| {
+    let simulation = simulation(move |cluster| {
         cluster.server("a", async move || {
             if proofmark_sim::now().is_zero() {
                 before()?;
@@ -27,17 +25,8 @@ fn around(kind: FaultKind, before: fn() -> io::Result<()>, after: impl Fn() + Co
             after();
             future::pending::<io::Result<()>>().await
         });
-        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
-        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
     });
-    let mut fault = Fault::new(kind, 10, 30);
-    fault.hosts = vec!["a".to_owned()];
-    let report = simulation
-        .accept(GAP_OF_PLATFORM)
-        .timeout(Duration::from_millis(20))
-        .replay(&Plan::new(0, 40, vec![fault]))
-        .unwrap();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    passes(&simulation, &Plan::new(0, 40, vec![fault(kind, 10, 30)]));
 }
 
 /// Opens the test's file. Its directory exists only on the simulated disk.
@@ -70,7 +59,7 @@ fn a_synchronous_write_covers_only_its_pages() {
 
 #[test]
 fn a_kill_does_not_separate_a_synchronous_write_from_its_sync() {
-    let simulation = Simulation::new(|cluster| {
+    let simulation = simulation(|cluster| {
         let lengths = Rc::new(RefCell::new(Vec::new()));
         cluster.server("a", async move || {
             let mut file = open(libc::O_DSYNC)?;
@@ -85,19 +74,8 @@ fn a_kill_does_not_separate_a_synchronous_write_from_its_sync() {
             }
             future::pending::<io::Result<()>>().await
         });
-        let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
-        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
     });
-    let mut faults = vec![Fault::new(FaultKind::Kill, 10, 11), Fault::new(FaultKind::Crash, 20, 21)];
-    for fault in &mut faults {
-        fault.hosts = vec!["a".to_owned()];
-    }
-    let report = simulation
-        .accept(GAP_OF_PLATFORM)
-        .timeout(Duration::from_millis(20))
-        .replay(&Plan::new(0, 40, faults))
-        .unwrap();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    passes(&simulation, &Plan::new(0, 40, vec![fault(FaultKind::Kill, 10, 11), fault(FaultKind::Crash, 20, 21)]));
 }
 
 #[test]
