@@ -5,7 +5,7 @@ use proofmark_scenario::Nemesis;
 use proofmark_sim::fs::blocking::{self, File};
 use proofmark_sim::history::CheckResult;
 use proofmark_sim::net::UdpSocket;
-use proofmark_sim::{FaultKind, Plan, Reply, Simulation, Verdict, now, reached, violation};
+use proofmark_sim::{Cluster, FaultKind, Plan, Reply, Simulation, Verdict, now, reached, violation};
 use std::cell::Cell;
 use std::io;
 use std::rc::Rc;
@@ -68,9 +68,8 @@ fn the_plan_of_a_hang_has_its_aimed_faults() {
 
 #[test]
 fn a_plan_repeats_the_run_in_which_its_faults_were_aimed() {
-    // Each run fails at its end, so it is repeated from its plan and compared.
     for seed in 0..30 {
-        let simulation = crate::simulate(move |cluster| {
+        let simulation = failing_at(seed, |cluster| {
             for name in ["a", "b"] {
                 cluster.server(name, async || -> io::Result<()> {
                     loop {
@@ -82,11 +81,8 @@ fn a_plan_repeats_the_run_in_which_its_faults_were_aimed() {
                 });
             }
             add_idle_client(cluster);
-            let fails = cluster.seed() == seed;
-            cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
         });
-        let report = simulation.timeout(TIMEOUT).duration(TIMEOUT).quiet_time(Duration::ZERO).shrinking(false).run();
-        assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
+        repeated_plan(&simulation.timeout(TIMEOUT).duration(TIMEOUT));
     }
 }
 
@@ -100,64 +96,62 @@ fn the_report_counts_the_aimed_faults_of_each_step() {
 
 #[test]
 fn an_episode_begins_at_the_server_that_answers_the_clients() {
-    // The test of each seed fails at its end, so its run is repeated from its plan and compared.
     let begins_at = |seed, leader: &'static str| {
-        let simulation = crate::simulate(move |cluster| {
-            for name in ["a", "b", "c"] {
-                cluster.server(name, async || -> io::Result<()> {
-                    let socket = UdpSocket::bind("0.0.0.0:1").await?;
-                    loop {
-                        socket.send_to(&[], socket.recv_from(&mut []).await?.1).await?;
-                    }
-                });
-            }
-            let connect = async |_| Ok(UdpSocket::bind("0.0.0.0:0").await?);
-            cluster.clients(4, Reads(CheckResult::valid()), connect, async move |socket, _| {
-                socket.send_to(&[], (leader, 1)).await?;
-                Ok(Reply::ok(socket.recv(&mut []).await.map(|_| 0)?))
-            });
-            let fails = cluster.seed() == seed;
-            cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
-        });
-        let simulation = simulation.timeout(2 * TIMEOUT).duration(4 * TIMEOUT).quiet_time(Duration::ZERO);
-        let report = simulation.faults([FaultKind::Kill]).shrinking(false).run();
-        assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
-        report.plan().unwrap().faults[0].hosts == [leader]
+        let simulation = failing_at(seed, move |cluster| add_echoes(cluster, 4, move || leader));
+        let simulation = simulation.timeout(2 * TIMEOUT).duration(4 * TIMEOUT).faults([FaultKind::Kill]);
+        repeated_plan(&simulation).faults[0].hosts == [leader]
     };
     // Without aiming, a seed would have the same victim for each leader.
-    assert!((0..12).any(|seed| ["a", "b", "c"].into_iter().all(|leader| begins_at(seed, leader))));
+    assert!((0..12).any(|seed| NAMES.into_iter().all(|leader| begins_at(seed, leader))));
 }
 
 #[test]
 fn some_seeds_isolate_one_leader_after_another() {
-    // Each server leads for 100 ms in turn. A chase is seen in the run of its own seed only, so that one fails.
+    // Each server leads for 100 ms in turn.
+    let leader = || NAMES[now().as_millis() as usize / 100 % 3];
     let chased = |seed| {
-        let simulation = crate::simulate(move |cluster| {
-            for name in NAMES {
-                cluster.server(name, async || -> io::Result<()> {
-                    let socket = UdpSocket::bind("0.0.0.0:1").await?;
-                    loop {
-                        socket.send_to(&[], socket.recv_from(&mut []).await?.1).await?;
-                    }
-                });
-            }
-            let connect = async |_| Ok(UdpSocket::bind("0.0.0.0:0").await?);
-            cluster.clients(1, Reads(CheckResult::valid()), connect, async |socket, _| {
-                socket.send_to(&[], (NAMES[now().as_millis() as usize / 100 % 3], 1)).await?;
-                Ok(Reply::ok(socket.recv(&mut []).await.map(|_| 0)?))
-            });
-            let fails = cluster.seed() == seed;
-            cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
-        });
-        let simulation = simulation.timeout(TIMEOUT).quiet_time(Duration::ZERO).faults([FaultKind::Partition]);
-        let report = simulation.shrinking(false).run();
-        assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
-        report.plan().unwrap().faults.windows(4).any(|faults| {
+        let simulation = failing_at(seed, move |cluster| add_echoes(cluster, 1, leader));
+        repeated_plan(&simulation.timeout(TIMEOUT).faults([FaultKind::Partition])).faults.windows(4).any(|faults| {
             let is_seamless = faults.windows(2).all(|pair| pair[0].end_ms == pair[1].start_ms);
             is_seamless && faults.iter().zip(NAMES.iter().cycle()).all(|(fault, name)| fault.hosts == [*name])
         })
     };
     assert!((0..12).any(chased));
+}
+
+/// Returns a simulation whose run of one seed fails at its end. That run is then repeated from its plan, and compared.
+fn failing_at(seed: u64, setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
+    let simulation = crate::simulate(move |cluster| {
+        setup(cluster);
+        let fails = cluster.seed() == seed;
+        cluster.final_check("the end", move || if fails { Err(String::new()) } else { Ok(()) });
+    });
+    simulation.quiet_time(Duration::ZERO).shrinking(false)
+}
+
+/// Returns the plan of that run, which must repeat it.
+#[track_caller]
+fn repeated_plan(simulation: &Simulation) -> Plan {
+    let report = simulation.run();
+    assert!(report.rule() == Some("the end") && !report.to_string().contains("differs"), "{report}");
+    report.plan().unwrap().clone()
+}
+
+/// Adds three servers that answer each datagram, and clients that ask only the leader.
+fn add_echoes(cluster: &mut Cluster, clients: usize, leader: impl Fn() -> &'static str + 'static) {
+    for name in NAMES {
+        cluster.server(name, async || -> io::Result<()> {
+            let socket = UdpSocket::bind("0.0.0.0:1").await?;
+            loop {
+                socket.send_to(&[], socket.recv_from(&mut []).await?.1).await?;
+            }
+        });
+    }
+    let connect = async |_| Ok(UdpSocket::bind("0.0.0.0:0").await?);
+    cluster.clients(clients, Reads(CheckResult::valid()), connect, async move |socket, _| {
+        socket.send_to(&[], (leader(), 1)).await?;
+        Ok(Reply::ok(socket.recv(&mut []).await.map(|_| 0)?))
+    });
 }
 
 const NAMES: [&str; 3] = ["a", "b", "c"];

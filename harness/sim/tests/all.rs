@@ -34,8 +34,11 @@ mod verdicts;
 
 use proofmark_sim::history::{CheckResult, HistoryError, Limits, RecordedHistory};
 use proofmark_sim::internal::GAP_OF_PLATFORM;
-use proofmark_sim::{Cluster, Plan, Reply, Request, Rng, Simulation, Value, Workload};
+use proofmark_sim::net::TcpStream;
+use proofmark_sim::{Cluster, Plan, Reply, Report, Request, Rng, Simulation, Value, Verdict, Workload, workload};
+use std::io;
 use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A workload of reads whose history has a fixed result.
 struct Reads(CheckResult);
@@ -53,6 +56,41 @@ impl Workload for Reads {
 /// Returns a simulation with the default settings, which can also pass on a platform such as ARM64.
 fn simulate(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
     Simulation::new(setup).accept(GAP_OF_PLATFORM)
+}
+
+/// Returns a simulation of the server `a`, whose client succeeds without it.
+fn serving(main: impl AsyncFn() -> io::Result<()> + Clone + Send + Sync + 'static) -> Simulation {
+    let simulation = simulate(move |cluster| {
+        cluster.server("a", main.clone());
+        add_idle_client(cluster);
+    });
+    simulation.timeout(TIMEOUT)
+}
+
+/// Like [`serving`], for a server that is idle after its start.
+fn starting(start: impl AsyncFn() -> io::Result<()> + Clone + Send + Sync + 'static) -> Simulation {
+    serving(async move || {
+        start().await?;
+        forever().await
+    })
+}
+
+/// Runs a simulation, whose verdict must be *ok*.
+#[track_caller]
+fn passes(simulation: &Simulation) -> Report {
+    let report = simulation.run();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    report
+}
+
+/// Adds a client of the counter at `a:1`, which connects for each request.
+fn add_counter_client(cluster: &mut Cluster) {
+    let connect = async |_| Ok(());
+    cluster.clients(1, workload::counter(), connect, async |(), request| {
+        let mut stream = TcpStream::connect("a:1").await?;
+        stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
+        Ok(Reply::ok(stream.read_i64().await?))
+    });
 }
 
 /// Adds a client that succeeds without the servers.
@@ -74,7 +112,7 @@ async fn sleep(millis: u64) {
     tokio::time::sleep(Duration::from_millis(millis)).await;
 }
 
-async fn forever() -> std::io::Result<()> {
+async fn forever() -> io::Result<()> {
     std::future::pending().await
 }
 

@@ -1,6 +1,6 @@
 //! The traffic of a plan, and observers.
 
-use crate::{TIMEOUT, forever, plan};
+use crate::{TIMEOUT, forever, passes, plan};
 use proofmark_sim::net::{TcpListener, TcpStream};
 use proofmark_sim::{Error, FaultKind, Plan, Reply, Request, Simulation, Value, Verdict, now, workload};
 use std::cell::{Cell, RefCell};
@@ -110,8 +110,7 @@ fn pair(is_flawed: bool, has_observers: bool) -> Simulation {
 
 #[test]
 fn observers_see_a_second_leader_and_may_be_refused_by_a_follower() {
-    let report = pair(false, true).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    let report = passes(&pair(false, true));
     assert!(report.to_string().contains("\n  shapes of episodes: "), "{report}");
     assert!(!report.to_string().contains("no observers"), "{report}");
 

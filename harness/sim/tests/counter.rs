@@ -1,6 +1,7 @@
 //! A durable counter with planted bugs, from the search to the pinned plan.
 
 use crate::TIMEOUT;
+use crate::passes;
 use proofmark_base::output::{END, START};
 use proofmark_sim::fs::{self, File};
 use proofmark_sim::history::{Limits, RecordedHistory};
@@ -108,8 +109,7 @@ fn simulation(bug: Option<Bug>) -> Simulation {
 
 #[test]
 fn the_correct_counter_survives_every_kind_of_fault() {
-    let report = simulation(None).seeds(if env::var_os("PROOFMARK_DEEP").is_some() { 10_000 } else { 100 }).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    let report = passes(&simulation(None).seeds(if env::var_os("PROOFMARK_DEEP").is_some() { 10_000 } else { 100 }));
     let idle: Vec<_> = FaultKind::DEFAULT.iter().filter(|&&kind| report.fired(kind) == 0).collect();
     assert_eq!(idle, [&FaultKind::Loss]);
     assert!(report.to_string().contains("never fired: datagram loss, datagram duplication, graceful stop\n"));

@@ -1,6 +1,6 @@
 //! Bugs that need one of the rarer faults. The default settings find each, and pass the program without it.
 
-use crate::{TIMEOUT, add_idle_client, simulate, sleep};
+use crate::{TIMEOUT, serving, simulate, sleep};
 use proofmark_sim::fs::blocking::{self, File};
 use proofmark_sim::net::UdpSocket;
 use proofmark_sim::{FaultKind, Reply, Simulation, Verdict, now, signal, system_time, violation, workload};
@@ -113,10 +113,7 @@ fn counter(has_bug: bool) -> Simulation {
 }
 
 fn server(main: impl AsyncFn(bool) -> io::Result<()> + Copy + Send + Sync + 'static, has_bug: bool) -> Simulation {
-    simulate(move |cluster| {
-        cluster.server("a", async move || main(has_bug).await);
-        add_idle_client(cluster);
-    })
+    serving(async move || main(has_bug).await)
 }
 
 /// Requires that a program breaks a rule only if it has its bug, and the test does not exclude a kind of fault.

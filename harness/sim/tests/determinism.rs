@@ -1,21 +1,14 @@
 //! The test that a seed gives one run.
 
-use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use crate::{TIMEOUT, add_idle_client, forever, passes, sleep, starting};
 use proofmark_sim::net::{TcpListener, TcpStream, UdpSocket};
 use proofmark_sim::{FaultKind, Report, Verdict, note, random};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-fn run(main: impl AsyncFn() + Copy + Send + Sync + 'static) -> Report {
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", async move || {
-            main().await;
-            forever().await
-        });
-        add_idle_client(cluster);
-    });
-    simulation.timeout(TIMEOUT).seeds(3).faults([FaultKind::Kill]).run()
+fn run(start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Report {
+    starting(start).seeds(3).faults([FaultKind::Kill]).run()
 }
 
 #[test]
@@ -24,7 +17,7 @@ fn the_first_event_that_differs_is_reported_with_its_first_such_byte() {
     let report = run(async || {
         note(random());
         let bytes = [&[b' '; 99][..], &STARTS.fetch_add(1, Ordering::Relaxed).to_le_bytes()].concat();
-        UdpSocket::bind("a:1").await.unwrap().send_to(&bytes, "client-0:1").await.unwrap();
+        UdpSocket::bind("a:1").await?.send_to(&bytes, "client-0:1").await.map(drop)
     });
     assert_eq!(report.verdict(), Verdict::Nondeterministic);
     let text = report.to_string();
@@ -41,6 +34,7 @@ fn select_needs_tokio_unstable() {
                 () = async {} => note("right"),
             }
         }
+        Ok(())
     });
     assert_eq!(report.verdict(), if cfg!(tokio_unstable) { Verdict::Ok } else { Verdict::Nondeterministic });
     assert_eq!(report.to_string().contains("RUSTFLAGS='--cfg tokio_unstable'"), !cfg!(tokio_unstable));
@@ -75,6 +69,5 @@ fn the_order_in_which_tasks_are_dropped_is_hidden() {
         add_idle_client(cluster);
     });
     let faults = [FaultKind::Kill, FaultKind::Crash, FaultKind::Partition];
-    let report = simulation.timeout(TIMEOUT).faults(faults).seeds(200).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    _ = passes(&simulation.timeout(TIMEOUT).faults(faults).seeds(200));
 }

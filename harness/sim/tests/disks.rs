@@ -1,7 +1,7 @@
 //! The model of a disk as a program sees it, with plans of version 5.
 
 use crate::faults::{A, Log, TORN, observe, observe_with};
-use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
+use crate::{TIMEOUT, add_idle_client, forever, passes, plan, serving, sleep, starting};
 use proofmark_sim::fs::blocking::{self, File};
 use proofmark_sim::{Durability, FaultKind, Plan, Simulation, Verdict, fs, violation};
 use std::collections::BTreeSet;
@@ -99,28 +99,18 @@ fn a_full_disk_has_a_budget_to_which_freed_space_returns() {
 
 #[test]
 fn a_file_beyond_the_limit_is_incomplete() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || File::create("file")?.set_len(2 << 30));
-        add_idle_client(cluster);
-    });
-    let report = simulation.replay(&plan(0, &[])).unwrap();
+    let report = serving(async || File::create("file")?.set_len(2 << 30)).replay(&plan(0, &[])).unwrap();
     assert!(report.verdict() == Verdict::Incomplete && report.to_string().contains("more than 1 GiB"), "{report}");
 }
 
 #[test]
 fn a_server_may_exit_after_a_short_write() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || {
-            sleep(20).await;
-            if File::create("file")?.write(b"12345678")? < 8 {
-                return Err(io::Error::other("short write"));
-            }
-            forever().await
-        });
-        add_idle_client(cluster);
+    let simulation = starting(async || {
+        sleep(20).await;
+        if File::create("file")?.write(b"12345678")? < 8 { Err(io::Error::other("short write")) } else { Ok(()) }
     });
     let fault = ("full-disk", 10, 30, r#""hosts":["a"],"free_bytes":5"#);
-    let report = simulation.timeout(TIMEOUT).replay(&plan(0, &[fault])).unwrap();
+    let report = simulation.replay(&plan(0, &[fault])).unwrap();
     assert_eq!((report.verdict(), report.fired(FaultKind::FullDisk)), (Verdict::Ok, 1), "{report}");
 }
 
@@ -162,34 +152,31 @@ fn pointer_store(syncs_between: bool) -> Simulation {
     use std::os::unix::fs::FileExt;
     const PAGE: u64 = 4_096;
 
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", async move || {
-            let file = File::options().create(true).read(true).write(true).open("db")?;
-            let byte_of = |page: u8| {
-                let mut byte = [0];
-                file.read_at(&mut byte, u64::from(page) * PAGE).map(|_| byte[0])
-            };
-            sync(".")?;
-            let pointer = byte_of(0)?;
-            if byte_of(pointer)? != pointer {
-                violation("the pointer is valid", "its page is missing");
-            }
+    let simulation = serving(async move || {
+        let file = File::options().create(true).read(true).write(true).open("db")?;
+        let byte_of = |page: u8| {
+            let mut byte = [0];
+            file.read_at(&mut byte, u64::from(page) * PAGE).map(|_| byte[0])
+        };
+        sync(".")?;
+        let pointer = byte_of(0)?;
+        if byte_of(pointer)? != pointer {
+            violation("the pointer is valid", "its page is missing");
+        }
 
-            let syncing = fs::File::open("db").await?;
-            for page in pointer + 1..20 {
-                file.write_all_at(&[page; 8], u64::from(page) * PAGE)?;
-                if syncs_between {
-                    syncing.sync_data().await?;
-                }
-                file.write_all_at(&[page], 0)?;
+        let syncing = fs::File::open("db").await?;
+        for page in pointer + 1..20 {
+            file.write_all_at(&[page; 8], u64::from(page) * PAGE)?;
+            if syncs_between {
                 syncing.sync_data().await?;
-                sleep(20).await;
             }
-            forever().await
-        });
-        add_idle_client(cluster);
+            file.write_all_at(&[page], 0)?;
+            syncing.sync_data().await?;
+            sleep(20).await;
+        }
+        forever().await
     });
-    simulation.timeout(TIMEOUT).seeds(20).shrinking(false)
+    simulation.seeds(20).shrinking(false)
 }
 
 #[test]
@@ -201,8 +188,7 @@ fn default_plans_find_a_pointer_that_survives_without_its_page() {
     let saved = Plan::from_json(&report.plan().unwrap().to_json()).unwrap();
     assert_eq!(pointer_store(false).replay(&saved).unwrap().rule(), report.rule());
 
-    let report = pointer_store(true).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    _ = passes(&pointer_store(true));
 }
 
 #[test]

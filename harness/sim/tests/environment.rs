@@ -1,20 +1,16 @@
 //! The environment on which a program can rely: the features of tokio, real files and the addresses of hosts.
 
-use crate::{TIMEOUT, add_idle_client, forever, plan};
-use proofmark_sim::{Report, Verdict, fs, net};
+use crate::{plan, starting};
+use proofmark_sim::{Verdict, fs, net};
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::Command;
 
-fn run(start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Report {
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", async move || {
-            start().await?;
-            forever().await
-        });
-        add_idle_client(cluster);
-    });
-    simulation.timeout(TIMEOUT).replay(&plan(0, &[])).unwrap()
+/// Requires that a server starts in a run without faults.
+#[track_caller]
+fn assert_starts(start: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) {
+    let report = starting(start).replay(&plan(0, &[])).unwrap();
+    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 /// Asks cargo, since the other dependencies of these tests enable the features anyway.
@@ -36,14 +32,13 @@ fn a_host_can_log_to_a_real_file() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("log");
     let log: &std::fs::File = Box::leak(Box::new(std::fs::File::create(&path).unwrap()));
-    let report = run(async move || writeln!(&*log, "started"));
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    assert_starts(async move || writeln!(&*log, "started"));
     assert!(std::fs::read_to_string(path).unwrap().starts_with("started\n"));
 }
 
 #[test]
 fn reading_real_files_leaves_the_simulated_disk_empty() {
-    let report = run(async || {
+    assert_starts(async || {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR"));
         let manifest = std::fs::read(directory.join("Cargo.toml"))?;
         assert!(std::fs::read_dir(directory.join("src"))?.count() > 0);
@@ -60,14 +55,12 @@ fn reading_real_files_leaves_the_simulated_disk_empty() {
         assert_eq!(fs::blocking::read_dir(directory)?.count(), 1);
         Ok(())
     });
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
 
 #[test]
 fn the_first_host_keeps_its_address() {
-    let report = run(async || {
+    assert_starts(async || {
         assert_eq!(net::lookup_host("a:1").await?.next().unwrap().to_string(), "192.168.0.1:1");
         Ok(())
     });
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }

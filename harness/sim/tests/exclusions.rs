@@ -1,10 +1,10 @@
 //! The report of a shrunk failure has the call of `without` that excludes its faults.
 
-use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use crate::{TIMEOUT, add_counter_client, add_idle_client, forever, passes, serving, sleep};
 use proofmark_sim::FaultKind::{Crash, FailingDisk, FullDisk, GracefulStop, Kill, Pause};
 use proofmark_sim::fs::blocking;
-use proofmark_sim::net::{TcpListener, TcpStream};
-use proofmark_sim::{Reply, Simulation, Verdict, now, signal, violation, workload};
+use proofmark_sim::net::TcpListener;
+use proofmark_sim::{Simulation, Verdict, now, signal, violation};
 use std::cell::Cell;
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -13,12 +13,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 fn a_server_without_files_is_told_to_exclude_each_end_of_a_process() {
     let simulation = crate::simulate(|cluster| {
         cluster.server("a", count_in_memory);
-        let connect = async |_| Ok(());
-        cluster.clients(1, workload::counter(), connect, async |(), request| {
-            let mut stream = TcpStream::connect("a:1").await?;
-            stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
-            Ok(Reply::ok(stream.read_i64().await?))
-        });
+        add_counter_client(cluster);
     });
     let simulation = simulation.timeout(TIMEOUT).seeds(10);
     let advice = "a wrote no file. If the program keeps its data only in memory, add";
@@ -29,8 +24,7 @@ fn a_server_without_files_is_told_to_exclude_each_end_of_a_process() {
     let simulation = simulation.without([Crash, Kill]);
     advises(&simulation, &format!("{advice} `.without([FaultKind::GracefulStop])`."));
 
-    let report = simulation.without([GracefulStop]).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    _ = passes(&simulation.without([GracefulStop]));
 }
 
 #[test]
@@ -104,14 +98,6 @@ fn advises(simulation: &Simulation, advice: &str) {
     let text = report.to_string();
     let lines: Vec<_> = text.lines().filter(|line| line.contains(".without(")).collect();
     assert!(report.verdict() == Verdict::Violated && lines.len() == 1 && lines[0].ends_with(advice), "{report}");
-}
-
-fn serving(main: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", main);
-        add_idle_client(cluster);
-    });
-    simulation.timeout(TIMEOUT)
 }
 
 async fn count_in_memory() -> io::Result<()> {

@@ -1,30 +1,18 @@
 //! A promise that the runs have not checked fails the test, unless further runs check it or the test accepts its gap.
 
-use crate::{Reads, TIMEOUT, add_idle_client, forever, plan, sleep};
+use crate::{Reads, TIMEOUT, forever, passes, plan, sleep};
 use proofmark_sim::fs::{File, blocking};
 use proofmark_sim::history::CheckResult;
-use proofmark_sim::{FaultKind, Reply, Report, Simulation, Verdict, signal};
+use proofmark_sim::{FaultKind, Reply, Simulation, Verdict, signal};
 use std::io::{self, ErrorKind};
 use tokio::io::AsyncWriteExt;
 
-/// Returns a simulation of one server, whose client succeeds without it.
 fn serving(main: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", main);
-        add_idle_client(cluster);
-    });
-    simulation.timeout(TIMEOUT).seeds(3)
+    crate::serving(main).seeds(3)
 }
 
 fn idle() -> Simulation {
     serving(forever)
-}
-
-#[track_caller]
-fn passes(simulation: &Simulation) -> Report {
-    let report = simulation.run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
-    report
 }
 
 /// Requires that a simulation has only this gap, and passes if it accepts that.

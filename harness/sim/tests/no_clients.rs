@@ -1,6 +1,6 @@
 //! Clusters without clients, and monitors in their invariants.
 
-use crate::{TIMEOUT, forever, plan, sleep};
+use crate::{TIMEOUT, forever, passes, plan, sleep};
 use proofmark_sim::monitors::ReplicatedLog;
 use proofmark_sim::{Cluster, FaultKind, Reply, Simulation, Verdict, fs, now, reached};
 use std::cell::{Cell, RefCell};
@@ -97,8 +97,7 @@ fn faults_are_aimed_without_clients() {
             }
             cluster.invariant("agreement", || Ok(()));
         });
-        let report = simulation.seeds(10).run();
-        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+        let report = passes(&simulation.seeds(10));
         assert!(report.to_string().contains("faults aimed at steps: `becomes leader`"), "{report}");
     }
 }

@@ -1,7 +1,7 @@
 //! Variations, distinct failures, and the measures that make runs cheaper.
 
 use crate::faults::{A, observe};
-use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
+use crate::{TIMEOUT, add_idle_client, forever, plan, serving, sleep};
 use proofmark_sim::net::UdpSocket;
 use proofmark_sim::{Cluster, FaultKind, Plan, Reply, Simulation, Verdict, now, violation};
 use std::cell::{Cell, RefCell};
@@ -55,15 +55,11 @@ fn another_first_seed_gives_other_runs() {
     let seeds_from = |first| {
         let seeds = Arc::new(Mutex::new(BTreeSet::new()));
         let noted = Arc::clone(&seeds);
-        let simulation = crate::simulate(move |cluster| {
-            let noted = Arc::clone(&noted);
-            cluster.server("a", async move || {
-                noted.lock().unwrap().insert(proofmark_sim::plan().seed);
-                forever().await
-            });
-            add_idle_client(cluster);
+        let simulation = serving(async move || {
+            noted.lock().unwrap().insert(proofmark_sim::plan().seed);
+            forever().await
         });
-        _ = simulation.timeout(TIMEOUT).faults([FaultKind::Kill]).seeds(3).seed(first).run();
+        _ = simulation.faults([FaultKind::Kill]).seeds(3).seed(first).run();
         seeds.lock().unwrap().clone()
     };
     assert_eq!(seeds_from(0), [0, 1, 2].into());

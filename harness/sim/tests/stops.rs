@@ -1,7 +1,7 @@
 //! Pauses and graceful stops.
 
 use crate::faults::{A, observe, observe_with};
-use crate::{TIMEOUT, forever, plan, sleep};
+use crate::{TIMEOUT, forever, plan, serving, sleep};
 use proofmark_sim::fs::blocking;
 use proofmark_sim::net::{TcpListener, TcpStream};
 use proofmark_sim::signal::unix::{SignalKind, signal};
@@ -72,11 +72,7 @@ fn after_a_graceful_stop_destructors_reach_the_files() {
 
 #[test]
 fn a_graceful_stop_of_a_process_that_does_not_listen_counts_as_a_kill() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", forever);
-        crate::add_idle_client(cluster);
-    });
-    let report = simulation.timeout(TIMEOUT).without([FaultKind::Crash, FaultKind::Kill]).seeds(10).run();
+    let report = serving(forever).without([FaultKind::Crash, FaultKind::Kill]).seeds(10).run();
     assert_eq!((report.verdict(), report.fired(FaultKind::GracefulStop)), (Verdict::Ok, 0), "{report}");
     assert!(report.fired(FaultKind::Kill) > 0 && !report.to_string().contains("was a kill"), "{report}");
 }
@@ -103,12 +99,8 @@ fn a_graceful_stop_is_shown_as_a_kill_until_its_process_listens() {
 
 #[test]
 fn further_runs_stop_a_process_that_listens() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", signal::ctrl_c);
-        crate::add_idle_client(cluster);
-    });
     for seed in 0..5 {
-        let report = simulation.clone().timeout(TIMEOUT).seed(seed).seeds(1).run();
+        let report = serving(signal::ctrl_c).seed(seed).seeds(1).run();
         assert!(report.verdict() == Verdict::Ok && report.fired(FaultKind::GracefulStop) > 0, "{report}");
     }
 }

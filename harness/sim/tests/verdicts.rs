@@ -15,6 +15,19 @@ fn simulation(setup: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulatio
     crate::simulate(setup).timeout(TIMEOUT).seeds(5).faults([FaultKind::Kill])
 }
 
+/// Like [`simulation`], with only the server `a`, whose client succeeds without it.
+fn serving(main: impl AsyncFn() -> io::Result<()> + Copy + Send + Sync + 'static) -> Simulation {
+    crate::serving(main).seeds(5).faults([FaultKind::Kill])
+}
+
+/// Like [`simulation`], with an idle server and a client that answers each request itself.
+fn answering<W: Workload + 'static>(workload: fn() -> W, answer: fn(&Request) -> Value) -> Simulation {
+    simulation(move |cluster| {
+        cluster.server("a", forever);
+        cluster.clients(1, workload(), async |_| Ok(()), async move |(), request| Ok(Reply::ok(answer(request))));
+    })
+}
+
 #[track_caller]
 fn assert_starts(report: &Report, verdict: Verdict, start: &str) {
     assert!(report.verdict() == verdict && report.to_string().starts_with(start), "{report}");
@@ -50,14 +63,12 @@ fn gossip<W: Workload + 'static>(workload: fn() -> W) -> Simulation {
     simulation(move |cluster| {
         let sets: Rc<RefCell<[Vec<Value>; 2]>> = Rc::default();
         let shared = Rc::clone(&sets);
-        cluster.server("gossip", async move || {
+        cluster.server("gossip", async move || -> io::Result<()> {
             loop {
                 sleep(30).await;
                 let [added, visible] = &mut *shared.borrow_mut();
                 visible.append(added);
             }
-            #[expect(unreachable_code, reason = "it gives the type")]
-            io::Result::Ok(())
         });
         let connect = async |_| Ok(());
         cluster.clients(1, workload(), connect, async move |(), request| {
@@ -155,16 +166,13 @@ fn a_final_check_may_fail_by_a_panic() {
 
 #[test]
 fn a_host_can_report_a_violation() {
-    let simulation = simulation(|cluster| {
-        cluster.server("a", async || {
-            while proofmark_sim::disk_fault(FaultKind::FullDisk).is_none() {
-                sleep(10).await;
-            }
-            let start_ms = proofmark_sim::plan().faults[0].start_ms;
-            proofmark_sim::violation("has space", format_args!("full since {start_ms} at {:?}", proofmark_sim::now()));
-            Err("the first failure counts")
-        });
-        add_idle_client(cluster);
+    let simulation = serving(async || {
+        while proofmark_sim::disk_fault(FaultKind::FullDisk).is_none() {
+            sleep(10).await;
+        }
+        let start_ms = proofmark_sim::plan().faults[0].start_ms;
+        proofmark_sim::violation("has space", format_args!("full since {start_ms} at {:?}", proofmark_sim::now()));
+        Err(io::Error::other("the first failure counts"))
     });
     let report = simulation.replay(&plan(0, &[("full-disk", 15, 50, r#""hosts":["a"]"#)])).unwrap();
     assert_starts(&report, Verdict::Violated, "violated: has space, in the run of seed 0\n  full since 15 at 20ms\n");
@@ -216,12 +224,9 @@ fn a_deadlock_prevents_recovery() {
 
 #[test]
 fn a_panic_of_a_spawned_task_names_its_host_and_line() {
-    let report = simulation(|cluster| {
-        cluster.server("a", async || {
-            tokio::spawn(async { panic!("<planted>") });
-            forever().await
-        });
-        add_idle_client(cluster);
+    let report = serving(async || {
+        tokio::spawn(async { panic!("<planted>") });
+        forever().await
     })
     .run();
     assert_starts(&report, Verdict::Violated, "violated: panic, in the run of seed 0\n  a panicked at ");
@@ -234,27 +239,19 @@ fn a_panic_of_a_spawned_task_names_its_host_and_line() {
 
 #[test]
 fn a_server_may_not_exit_without_a_disk_error() {
-    let report = simulation(|cluster| {
-        cluster.server("a", async || Err("no peer"));
-        add_idle_client(cluster);
-    });
+    let report = serving(async || Err(io::Error::other("no peer")));
     let text = "violated: exit, in the run of seed 0\n  a exited although its disk works: no peer";
     assert_starts(&report.run(), Verdict::Violated, text);
 }
 
 #[test]
 fn a_blocked_thread_is_a_hang() {
-    let report = simulation(|cluster| {
-        cluster.server("a", async || {
-            sleep(7).await;
-            proofmark_sim::note("parks");
-            loop {
-                std::thread::park();
-            }
-            #[expect(unreachable_code, reason = "it gives the type")]
-            io::Result::Ok(())
-        });
-        add_idle_client(cluster);
+    let report = serving(async || {
+        sleep(7).await;
+        proofmark_sim::note("parks");
+        loop {
+            std::thread::park();
+        }
     });
     let report = report.watchdog(Duration::from_secs(2)).replay(&plan(0, &[])).unwrap();
     assert_starts(
@@ -274,76 +271,48 @@ fn a_test_that_checks_nothing_is_not_ok() {
     });
     assert_starts(&unreachable.run(), Verdict::Vacuous, "vacuous: these operations never succeed, even without faults");
 
-    let idle = simulation(|cluster| {
-        cluster.server("a", forever);
-        add_idle_client(cluster);
-    });
+    let idle = serving(forever);
     assert_starts(&idle.clone().faults([FaultKind::Partition]).run(), Verdict::Vacuous, "vacuous: no run had");
     assert_starts(&idle.clone().faults([]).run(), Verdict::Ok, "ok: ");
     assert_eq!(idle.seeds(0).run().verdict(), Verdict::Vacuous);
 
-    let echoing = simulation(|cluster| {
-        cluster.server("a", forever);
-        cluster.clients(1, workload::long_fork(), async |_| Ok(()), async |(), it| Ok(Reply::ok(it.value.clone())));
-    });
+    let echoing = answering(workload::long_fork, |request| request.value.clone());
     let report = echoing.seeds(1).recovery(TIMEOUT).run();
     assert!(report.verdict() == Verdict::Vacuous && report.to_string().contains("No `read` saw any"), "{report}");
 }
 
 #[test]
 fn a_history_that_cannot_be_checked_is_not_ok() {
-    let undecided = simulation(|cluster| {
-        cluster.server("a", forever);
-        cluster.clients(
-            1,
-            Reads(CheckResult::undecided("Too long.")),
-            async |_| Ok(()),
-            async |(), _| Ok(Reply::ok(0)),
-        );
-    });
+    let undecided = answering(|| Reads(CheckResult::undecided("Too long.")), |_| 0.into());
     let text = "incomplete: the run of seed 0\n  The history is undecided. Too long.";
     assert_starts(&undecided.run(), Verdict::Incomplete, text);
 
-    let mistyped = simulation(|cluster| {
-        cluster.server("a", forever);
-        cluster.clients(1, workload::counter(), async |_| Ok(()), async |(), _| Ok(Reply::ok(Value::list([1]))));
-    });
+    let mistyped = answering(workload::counter, |_| Value::list([1]));
     assert_eq!(mistyped.run().rule(), Some("workload"));
 }
 
 #[test]
 #[should_panic(expected = "names `b`, but the test has no such server")]
 fn a_plan_of_another_cluster_cannot_be_pinned() {
-    let simulation = simulation(|cluster| {
-        cluster.server("a", forever);
-        add_idle_client(cluster);
-    });
-    _ = simulation.pin(&plan(0, &[("crash", 1, 2, r#""hosts":["b"]"#)]).to_json());
+    _ = serving(forever).pin(&plan(0, &[("crash", 1, 2, r#""hosts":["b"]"#)]).to_json());
 }
 
 #[test]
 #[should_panic(expected = "is of a kind that this tool cannot inject: `corruption`")]
 fn a_plan_with_a_corruption_cannot_be_pinned() {
-    let simulation = simulation(|cluster| {
-        cluster.server("a", forever);
-        add_idle_client(cluster);
-    });
-    _ = simulation.pin(&plan(0, &[("corruption", 1, 2, r#""hosts":["a"]"#)]).to_json());
+    _ = serving(forever).pin(&plan(0, &[("corruption", 1, 2, r#""hosts":["a"]"#)]).to_json());
 }
 
 #[test]
 fn a_message_of_http_is_shown_without_its_headers() {
-    let simulation = simulation(|cluster| {
-        cluster.server("a", async || {
-            let socket = proofmark_sim::net::UdpSocket::bind("a:1").await?;
-            for message in ["PUT /k HTTP/1.1\r\nhost: a\r\n\r\nvalue", "HTTP/1.1 404 Not Found\r\nserver: a\r\n\r\n"] {
-                socket.send_to(message.as_bytes(), "client-0:1").await?;
-            }
-            sleep(1).await;
-            proofmark_sim::violation("the end", "");
-            forever().await
-        });
-        add_idle_client(cluster);
+    let simulation = serving(async || {
+        let socket = proofmark_sim::net::UdpSocket::bind("a:1").await?;
+        for message in ["PUT /k HTTP/1.1\r\nhost: a\r\n\r\nvalue", "HTTP/1.1 404 Not Found\r\nserver: a\r\n\r\n"] {
+            socket.send_to(message.as_bytes(), "client-0:1").await?;
+        }
+        sleep(1).await;
+        proofmark_sim::violation("the end", "");
+        forever().await
     });
     let text = simulation.replay(&plan(0, &[])).unwrap().to_string();
     assert!(text.contains(r#"a sends "PUT /k HTTP/1.1" with "value" (33 bytes) from"#), "{text}");

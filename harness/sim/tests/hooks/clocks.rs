@@ -2,8 +2,8 @@
 
 use super::{ms, on_thread};
 use crate::faults::{A, observe};
-use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
-use proofmark_sim::note;
+use crate::{forever, passes, plan, serving, sleep};
+use proofmark_sim::{Verdict, note};
 use std::collections::{BTreeSet, HashSet};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -56,22 +56,18 @@ fn a_long_busy_wait_needs_few_readings() {
 
 #[test]
 fn instants_are_distinct_and_no_sleep_seems_too_short() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || {
-            let instants = [(); 100].map(|()| Instant::now());
-            assert!(instants.is_sorted_by(|earlier, later| earlier < later));
-            sleep(5).await;
-            assert!((ms(5)..ms(6)).contains(&instants[99].elapsed()));
-            forever().await
-        });
-        add_idle_client(cluster);
+    let simulation = serving(async || {
+        let instants = [(); 100].map(|()| Instant::now());
+        assert!(instants.is_sorted_by(|earlier, later| earlier < later));
+        sleep(5).await;
+        assert!((ms(5)..ms(6)).contains(&instants[99].elapsed()));
+        forever().await
     });
-    let simulation = simulation.timeout(TIMEOUT).faults([]).seeds(4);
+    let simulation = simulation.faults([]).seeds(4);
     let report = simulation.run();
     assert!(report.to_string().contains("call `Simulation::distinct_instants(true)`"), "{report}");
 
-    let report = simulation.distinct_instants(true).run();
-    assert_eq!(report.verdict(), proofmark_sim::Verdict::Ok, "{report}");
+    _ = passes(&simulation.distinct_instants(true));
 }
 
 #[test]
@@ -122,5 +118,5 @@ fn a_static_that_the_first_run_initialises_is_no_nondeterminism() {
         note(format_args!("{} {:?}", TABLE.len(), (0..30).collect::<HashSet<_>>()));
         Ok(())
     });
-    assert_eq!(report.verdict(), proofmark_sim::Verdict::Ok);
+    assert_eq!(report.verdict(), Verdict::Ok);
 }

@@ -1,7 +1,7 @@
 //! The things that cannot be simulated.
 
 use crate::gaps::has_gap;
-use crate::{TIMEOUT, add_idle_client, forever};
+use crate::{add_idle_client, starting};
 use proofmark_sim::{FaultKind, Report, Simulation, Verdict};
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -13,15 +13,7 @@ use tempfile::NamedTempFile;
 
 fn simulation(main: impl Fn() -> io::Result<()> + Send + Sync + 'static) -> Simulation {
     let main = Arc::new(main);
-    let simulation = crate::simulate(move |cluster| {
-        let main = Arc::clone(&main);
-        cluster.server("a", async move || {
-            main()?;
-            forever().await
-        });
-        add_idle_client(cluster);
-    });
-    simulation.timeout(TIMEOUT).seeds(2).faults([FaultKind::Kill])
+    starting(async move || main()).seeds(2).faults([FaultKind::Kill])
 }
 
 #[track_caller]
@@ -135,13 +127,11 @@ fn a_thread_of_the_setup_may_get_no_work() {
     let simulation = crate::simulate(|cluster| {
         let (sender, receiver) = mpsc::channel();
         thread::spawn(move || receiver.iter().count());
-        cluster.server("a", async move || {
+        cluster.server("a", async move || -> io::Result<()> {
             loop {
                 sender.send(()).map_err(io::Error::other)?;
                 crate::sleep(50).await;
             }
-            #[expect(unreachable_code, reason = "it gives the type")]
-            io::Result::Ok(())
         });
         add_idle_client(cluster);
     });

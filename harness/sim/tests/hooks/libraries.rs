@@ -1,8 +1,9 @@
 //! Embedded databases, unchanged.
 
 use crate::TIMEOUT;
-use proofmark_sim::net::{TcpListener, TcpStream};
-use proofmark_sim::{Error, Reply, Simulation, Verdict, workload};
+use crate::add_counter_client;
+use proofmark_sim::net::TcpListener;
+use proofmark_sim::{Error, Simulation, Verdict};
 use redb::{Durability, ReadableTable, TableDefinition};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::task::spawn_blocking;
@@ -24,12 +25,7 @@ fn counter<D: Send + 'static>(
                 _ = stream.write_i64(sum?).await;
             }
         });
-        let connect = async |_| Ok(());
-        cluster.clients(1, workload::counter(), connect, async |(), request| {
-            let mut stream = TcpStream::connect("a:1").await?;
-            stream.write_i64(request.value.as_int().unwrap_or(0)).await?;
-            Ok(Reply::ok(stream.read_i64().await?))
-        });
+        add_counter_client(cluster);
     });
     simulation.timeout(TIMEOUT).shrinking(false).seeds(12)
 }

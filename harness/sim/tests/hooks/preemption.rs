@@ -1,6 +1,6 @@
 //! Races that need an interruption of a task or a thread, and their correct twins.
 
-use crate::{TIMEOUT, add_idle_client, forever, sleep};
+use crate::{TIMEOUT, forever, passes, serving, sleep};
 use proofmark_sim::{FaultKind, Plan, Simulation, Verdict, violation};
 use std::fs::File;
 use std::io::{self, Write};
@@ -12,19 +12,16 @@ use tokio::net::UdpSocket;
 
 /// Returns a server that repeats a round of work, which returns whether its result is right.
 fn rounds(round: impl AsyncFn() -> io::Result<bool> + Copy + Send + Sync + 'static) -> Simulation {
-    let simulation = crate::simulate(move |cluster| {
-        cluster.server("a", async move || {
-            for _ in 0..8 {
-                if !round().await? {
-                    violation("no race", "two steps were not atomic");
-                }
-                sleep(1).await;
+    let simulation = serving(async move || {
+        for _ in 0..8 {
+            if !round().await? {
+                violation("no race", "two steps were not atomic");
             }
-            forever().await
-        });
-        add_idle_client(cluster);
+            sleep(1).await;
+        }
+        forever().await
     });
-    simulation.timeout(TIMEOUT).duration(TIMEOUT).faults([FaultKind::ClockJump]).seeds(12)
+    simulation.duration(TIMEOUT).faults([FaultKind::ClockJump]).seeds(12)
 }
 
 /// Asserts that only preemption shows the race, that its plan replays, and that the twin passes.
@@ -189,8 +186,7 @@ fn threads_switch_at_calls_of_sockets() {
 #[test]
 fn an_ok_with_threads_says_what_it_did_not_explore() {
     for has_threads in [false, true] {
-        let report = rounds(async move || Ok(!has_threads || twice(|| 1) == [1, 1])).run();
-        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+        let report = passes(&rounds(async move || Ok(!has_threads || twice(|| 1) == [1, 1])));
         assert_eq!(report.to_string().contains("were not explored. Check such code with `Threads`"), has_threads);
     }
 }
@@ -202,6 +198,5 @@ fn threads_do_not_switch_while_they_hold_a_lock_of_c_code() {
         let open = || rusqlite::Connection::open("empty.db")?.execute_batch("SELECT * FROM sqlite_schema");
         Ok(twice(open).iter().all(Result::is_ok))
     });
-    let report = simulation.run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    _ = passes(&simulation);
 }

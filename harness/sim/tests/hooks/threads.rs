@@ -2,10 +2,10 @@
 
 use super::{ms, on_thread};
 use crate::faults::{A, observe};
-use crate::{TIMEOUT, add_idle_client, forever, plan, sleep};
+use crate::{forever, passes, plan, serving, sleep};
 use proofmark_sim::{FaultKind, Verdict, note};
 use std::collections::BTreeSet;
-use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+use std::io::{BufRead, BufReader, ErrorKind, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Barrier, Mutex, mpsc};
@@ -101,12 +101,9 @@ fn blocking_sockets_and_further_runtimes_work_on_threads() {
 
 #[test]
 fn the_panic_of_a_thread_is_reported() {
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || {
-            thread::spawn(|| panic!("planted"));
-            forever().await
-        });
-        add_idle_client(cluster);
+    let simulation = serving(async || {
+        thread::spawn(|| panic!("planted"));
+        forever().await
     });
     let report = simulation.replay(&plan(0, &[])).unwrap().to_string();
     assert!(
@@ -147,50 +144,43 @@ fn the_threads_of_an_ended_process_return_or_stop_and_have_no_effect() {
 #[test]
 fn a_lock_that_all_runs_share_does_not_change_them() {
     static SHARED: Mutex<u64> = Mutex::new(0);
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || -> io::Result<()> {
-            let own = Arc::new(Mutex::new(()));
-            loop {
-                let work = |name: u8| {
-                    let own = Arc::clone(&own);
-                    tokio::task::spawn_blocking(move || {
-                        let _held = own.lock();
-                        thread::sleep(ms(1));
-                        // Other runs find the lock taken for long enough to block.
-                        let mut shared = SHARED.lock().unwrap();
-                        *shared = (0..2_000).fold(*shared, |sum, step| std::hint::black_box(sum ^ step));
-                        note(name);
-                    })
-                };
-                for task in [work(0), work(1)] {
-                    task.await?;
-                }
+    let simulation = serving(async || {
+        let own = Arc::new(Mutex::new(()));
+        loop {
+            let work = |name: u8| {
+                let own = Arc::clone(&own);
+                tokio::task::spawn_blocking(move || {
+                    let _held = own.lock();
+                    thread::sleep(ms(1));
+                    // Other runs find the lock taken for long enough to block.
+                    let mut shared = SHARED.lock().unwrap();
+                    *shared = (0..2_000).fold(*shared, |sum, step| std::hint::black_box(sum ^ step));
+                    note(name);
+                })
+            };
+            for task in [work(0), work(1)] {
+                task.await?;
             }
-        });
-        add_idle_client(cluster);
+        }
     });
-    let report = simulation.timeout(TIMEOUT).faults([FaultKind::Kill]).seeds(6).run();
-    assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+    _ = passes(&simulation.faults([FaultKind::Kill]).seeds(6));
 }
 
 #[test]
 fn a_task_can_join_a_thread_that_waits_for_a_lock_outside_the_run() {
     static SHARED: Mutex<()> = Mutex::new(());
     static ATTEMPTS: AtomicUsize = AtomicUsize::new(0);
-    let simulation = crate::simulate(|cluster| {
-        cluster.server("a", async || -> io::Result<()> {
-            let worker = thread::spawn(|| {
-                ATTEMPTS.fetch_add(1, Ordering::SeqCst);
-                drop(SHARED.lock());
-            });
-            worker.join().unwrap();
-            forever().await
+    let simulation = serving(async || {
+        let worker = thread::spawn(|| {
+            ATTEMPTS.fetch_add(1, Ordering::SeqCst);
+            drop(SHARED.lock());
         });
-        add_idle_client(cluster);
+        worker.join().unwrap();
+        forever().await
     });
 
     let held = SHARED.lock().unwrap();
-    let run = thread::spawn(move || simulation.timeout(TIMEOUT).replay(&plan(0, &[])).unwrap());
+    let run = thread::spawn(move || simulation.replay(&plan(0, &[])).unwrap());
     while ATTEMPTS.load(Ordering::SeqCst) == 0 && !run.is_finished() {
         thread::sleep(ms(1));
     }

@@ -1,10 +1,10 @@
 //! A plan of version 8, with a server that sends back what it reads, and a client with large requests.
 
 use super::{assert_catches, plan};
-use crate::{Reads, TIMEOUT};
+use crate::{Reads, TIMEOUT, passes};
 use proofmark_sim::history::CheckResult;
 use proofmark_sim::net::{TcpListener, TcpStream};
-use proofmark_sim::{Reply, Simulation, Verdict};
+use proofmark_sim::{Reply, Simulation};
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -27,8 +27,7 @@ fn the_default_buffers_show_a_deadlock() {
     assert_eq!(report.plan().unwrap().socket_buffer.unwrap().get(), 256 << 10);
 
     for passing in [simulation(true), simulation(false).socket_buffer(usize::MAX)] {
-        let report = passing.seeds(2).accept(["ineffective-fault"]).run();
-        assert_eq!(report.verdict(), Verdict::Ok, "{report}");
+        _ = passes(&passing.seeds(2).accept(["ineffective-fault"]));
     }
 }
 
