@@ -7,7 +7,7 @@ use std::fmt;
 use std::num::NonZero;
 
 /// The faults of one run, and the seed of all its other random decisions.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "File", into = "File")]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each flag is a field of the file format")]
@@ -70,18 +70,7 @@ pub struct PlanError(String);
 impl Plan {
     /// Returns a plan with these faults. [`validate`](Self::validate) tells whether it can be run.
     pub fn new(seed: u64, duration_ms: u64, faults: Vec<Fault>) -> Self {
-        Self {
-            seed,
-            duration_ms,
-            faults,
-            traffic: Traffic::default(),
-            preemption: false,
-            fine_preemption: false,
-            distinct_instants: false,
-            reordering: false,
-            skips_idle_time: false,
-            socket_buffer: None,
-        }
+        Self { seed, duration_ms, faults, ..Self::default() }
     }
 
     /// Returns the plan as JSON, with a line for each fault.
@@ -409,86 +398,73 @@ mod tests {
         Ok(plan)
     }
 
-    #[test]
-    fn a_file_of_version_1_is_read_written_and_printed() {
-        let plan = read(SAVED).unwrap();
-        assert_eq!(plan.to_json(), SAVED);
-        assert_eq!(read(&format!("\u{feff}{}", SAVED.replace('\n', "\r\n\r\n"))).unwrap(), plan);
-        let printed = "torn writes at each crash\ncrash of a, b from 10 to 30 ms\n\
-                       message delay between a and c by up to 7 ms from 20 to 500 ms\nno faults from 500 ms on";
-        assert_eq!(plan.to_string(), printed);
+    /// Requires that a text is refused for a cause once a part of it is replaced.
+    #[track_caller]
+    fn assert_refused(text: &str, old: &str, new: &str, cause: &str) {
+        let error = read(&text.replace(old, new)).unwrap_err();
+        assert!(error.contains(cause), "{old} -> {new}: {error}");
     }
 
     #[test]
-    fn a_file_of_version_2_is_read_written_and_printed() {
-        let plan = read(SECOND).unwrap();
-        assert_eq!(plan.to_json(), SECOND);
-        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
-        let printed = "upgrade of a (b leads) from 10 to 30 ms\nkill of b at `is ready` from 30 to 40 ms\n\
-                       `leave` of a from 35 to 90 ms\nthe clients use one key; c only reads; 2 bursts of requests\n\
-                       no faults from 500 ms on";
-        assert_eq!(plan.to_string(), printed);
-        assert!(plan.validate_without_aims().unwrap_err().to_string().starts_with("fault 1 of the plan"));
-        for (old, new, cause) in [
-            (r#""leader":"b""#, r#""leader":"c""#, "has the leader `c`, but"),
-            (r#""leader":"b""#, r#""background":true"#, "is not a command"),
-            (r#"["c"]"#, r#"["a"]"#, "readers include `a`"),
-            ("[25,35]", "[10,35]", "follow each other"),
-            ("[25,35]", "[25,501]", "within its duration"),
-            ("one_key", "keys", "unknown field `keys`"),
+    fn a_file_of_each_version_is_read_and_written() {
+        for text in [SAVED, SECOND, THIRD, FOURTH, FIFTH, SEVENTH] {
+            let plan = read(text).unwrap();
+            assert_eq!(plan.to_json(), text);
+            assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
+            assert_eq!(read(&format!("\u{feff}{}", text.replace('\n', "\r\n\r\n"))).unwrap(), plan);
+        }
+    }
+
+    #[test]
+    fn a_plan_is_printed_with_a_line_for_each_fault_and_setting() {
+        let first = "torn writes at each crash\ncrash of a, b from 10 to 30 ms\n\
+            message delay between a and c by up to 7 ms from 20 to 500 ms";
+        let second = "upgrade of a (b leads) from 10 to 30 ms\nkill of b at `is ready` from 30 to 40 ms\n\
+            `leave` of a from 35 to 90 ms\nthe clients use one key; c only reads; 2 bursts of requests";
+        let third = "corruption of a from 10 to 30 ms\nwall clock jump of b back by 900 ms from 30 to 40 ms\n\
+            crash of b just after a rename from 50 to 60 ms";
+        let fourth = "each failed sync discards its data\ntasks and threads are preempted";
+        let fifth = "torn writes at each crash\nfull disk of a with 0 free bytes from 10 to 30 ms\n\
+            failing disk of b (only call 3) from 40 to 50 ms\nunsynced writes reach the disk in any order";
+        for (text, printed) in [(SAVED, first), (SECOND, second), (THIRD, third), (FOURTH, fourth), (FIFTH, fifth)] {
+            assert_eq!(read(text).unwrap().to_string(), format!("{printed}\nno faults from 500 ms on"));
+        }
+    }
+
+    #[test]
+    fn aims_and_paces_need_processes() {
+        let error = |text| read(text).unwrap().validate_without_aims().unwrap_err().to_string();
+        assert!(error(SECOND).starts_with("fault 1 of the plan"));
+        assert!(error(SEVENTH).contains("`pace`"));
+    }
+
+    #[test]
+    fn a_mistake_in_a_field_of_a_later_version_is_named() {
+        for (text, old, new, cause) in [
+            (SECOND, r#""leader":"b""#, r#""leader":"c""#, "has the leader `c`, but"),
+            (SECOND, r#""leader":"b""#, r#""background":true"#, "is not a command"),
+            (SECOND, r#"["c"]"#, r#"["a"]"#, "readers include `a`"),
+            (SECOND, "[25,35]", "[10,35]", "follow each other"),
+            (SECOND, "[25,35]", "[25,501]", "within its duration"),
+            (SECOND, "one_key", "keys", "unknown field `keys`"),
+            (THIRD, r#""version":3"#, r#""version":2"#, "uses kinds or fields of version 3"),
+            (THIRD, "corruption", "kill", "must have no file"),
+            (THIRD, "wall-clock-jump", "slow-disk", "cannot go backward"),
+            (FIFTH, "full-disk", "kill", "must have no free bytes"),
+            (FIFTH, "failing-disk", "full-disk", "must have no failing call"),
+            (FIFTH, ":3}", ":0}", "from 1"),
+            (SEVENTH, r#""version":7"#, r#""version":6"#, "uses kinds or fields of version 7"),
+            (SAVED, r#""faults""#, r#""socket_buffer":0,"faults""#, "nonzero"),
         ] {
-            let error = read(&SECOND.replace(old, new)).unwrap_err();
-            assert!(error.contains(cause), "{error}");
+            assert_refused(text, old, new, cause);
         }
     }
 
     #[test]
-    fn a_file_of_version_3_is_read_written_and_printed() {
-        let plan = read(THIRD).unwrap();
-        assert_eq!(plan.to_json(), THIRD);
-        let printed = "corruption of a from 10 to 30 ms\nwall clock jump of b back by 900 ms from 30 to 40 ms\n\
-                       crash of b just after a rename from 50 to 60 ms\nno faults from 500 ms on";
-        assert_eq!(plan.to_string(), printed);
-        for (old, new, cause) in [
-            (r#""version":3"#, r#""version":2"#, "uses kinds or fields of version 3"),
-            ("corruption", "kill", "must have no file"),
-            ("wall-clock-jump", "slow-disk", "cannot go backward"),
-        ] {
-            let error = read(&THIRD.replace(old, new)).unwrap_err();
-            assert!(error.contains(cause), "{error}");
-        }
-    }
-
-    #[test]
-    fn a_file_of_version_4_is_read_written_and_printed() {
-        let plan = read(FOURTH).unwrap();
-        assert_eq!(plan.to_json(), FOURTH);
-        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
-        let printed = "each failed sync discards its data\ntasks and threads are preempted\nno faults from 500 ms on";
-        assert_eq!(plan.to_string(), printed);
-        for (old, new) in [("true", "false"), ("discarding-sync", "torn-write")] {
-            let error = read(&FOURTH.replace(old, new).replace(r#""version":4"#, r#""version":3"#)).unwrap_err();
-            assert!(error.contains("uses kinds or fields of version 4"), "{error}");
-        }
-    }
-
-    #[test]
-    fn a_file_of_version_5_is_read_written_and_printed() {
-        let plan = read(FIFTH).unwrap();
-        assert_eq!(plan.to_json(), FIFTH);
-        assert_eq!(read(&serde_json::to_string(&plan).unwrap()).unwrap(), plan);
-        let printed = "torn writes at each crash\nfull disk of a with 0 free bytes from 10 to 30 ms\n\
-                       failing disk of b (only call 3) from 40 to 50 ms\n\
-                       unsynced writes reach the disk in any order\nno faults from 500 ms on";
-        assert_eq!(plan.to_string(), printed);
-        for (old, new, cause) in [
-            ("full-disk", "kill", "must have no free bytes"),
-            ("failing-disk", "full-disk", "must have no failing call"),
-            (":3}", ":0}", "from 1"),
-        ] {
-            let error = read(&FIFTH.replace(old, new)).unwrap_err();
-            assert!(error.contains(cause), "{error}");
-        }
+    fn a_discarding_sync_and_preemption_each_need_version_4() {
+        let text = FOURTH.replace(r#""version":4"#, r#""version":3"#);
+        assert_refused(&text, "true", "false", "uses kinds or fields of version 4");
+        assert_refused(&text, "discarding-sync", "torn-write", "uses kinds or fields of version 4");
     }
 
     #[test]
@@ -498,47 +474,27 @@ mod tests {
             let others = fields.iter().filter(|&&field| field != kept);
             let text = others.fold(FIFTH.to_owned(), |text, field| text.replace(field, ""));
             assert!(read(&text).unwrap().validate_without_disk_model().is_err());
-            let error = read(&text.replace(r#""version":5"#, r#""version":4"#)).unwrap_err();
-            assert!(error.contains("uses kinds or fields of version 5"), "{error}");
+            assert_refused(&text, r#""version":5"#, r#""version":4"#, "uses kinds or fields of version 5");
         }
     }
 
     #[test]
-    fn fine_preemption_and_distinct_instants_need_version_6() {
-        for field in ["fine_preemption", "distinct_instants"] {
-            let text = FOURTH.replace("preemption", field);
-            assert!(read(&text).unwrap_err().contains("uses kinds or fields of version 6"));
-            let text = text.replace(r#""version":4"#, r#""version":6"#);
-            assert_eq!(read(&text).unwrap().to_json(), text);
-        }
-    }
-
-    #[test]
-    fn skipping_and_backoff_need_version_6() {
-        for field in [r#""skips_idle_time":true"#, "\n \"traffic\":{\"backoff_until_ms\":70}"] {
+    fn each_later_setting_needs_its_version() {
+        for (field, version) in [
+            (r#""fine_preemption":true"#, 6),
+            (r#""distinct_instants":true"#, 6),
+            (r#""skips_idle_time":true"#, 6),
+            ("\n \"traffic\":{\"backoff_until_ms\":70}", 6),
+            (r#""socket_buffer":64"#, 8),
+        ] {
             let text = SAVED.replace(r#""faults""#, &format!(r#"{field},"faults""#));
-            assert!(read(&text).unwrap_err().contains("uses kinds or fields of version 6"));
-            let text = text.replace(r#""version":1"#, r#""version":6"#);
+            assert!(
+                read(&text).unwrap_err().contains(&format!("uses kinds or fields of version {version}")),
+                "{field}"
+            );
+            let text = text.replace(r#""version":1"#, &format!(r#""version":{version}"#));
             assert_eq!(read(&text).unwrap().to_json(), text);
         }
-    }
-
-    #[test]
-    fn a_pace_needs_version_7_and_processes() {
-        let plan = read(SEVENTH).unwrap();
-        assert_eq!(plan.to_json(), SEVENTH);
-        assert!(plan.validate_without_aims().unwrap_err().to_string().contains("`pace`"));
-        let error = read(&SEVENTH.replace(r#""version":7"#, r#""version":6"#)).unwrap_err();
-        assert!(error.contains("uses kinds or fields of version 7"), "{error}");
-    }
-
-    #[test]
-    fn a_socket_buffer_needs_version_8_and_a_byte() {
-        let text = SAVED.replace(r#""faults""#, r#""socket_buffer":64,"faults""#);
-        assert!(read(&text).unwrap_err().contains("uses kinds or fields of version 8"));
-        let text = text.replace(r#""version":1"#, r#""version":8"#);
-        assert_eq!(read(&text).unwrap().to_json(), text);
-        assert!(read(&text.replace(":64", ":0")).unwrap_err().contains("nonzero"));
     }
 
     #[test]
@@ -559,8 +515,7 @@ mod tests {
             (",\"amount_ms\":7", "", "must have an amount"),
             ("\"duration_ms\":500", "\"duration_ms\":99999999999", "more than a day"),
         ] {
-            let error = read(&SAVED.replace(old, new)).unwrap_err();
-            assert!(error.contains(cause), "{error}");
+            assert_refused(SAVED, old, new, cause);
         }
     }
 
