@@ -5,7 +5,7 @@ mod stdin;
 pub(crate) use stdin::NodeStreams;
 
 use crate::process::{Launch, Process};
-use crate::verdict::OUTCOMES;
+use crate::record::OUTCOMES;
 use proofmark_history::{Outcome, Value};
 use proofmark_input::text::Decoder;
 use proofmark_scenario::Request;
@@ -192,6 +192,8 @@ fn from_json(json: &Json) -> Value {
     }
 }
 
+/// The time after which a thread that waits looks for changes.
+pub(crate) const TICK: Duration = Duration::from_millis(10);
 /// The final read of the longest history must fit.
 const LONGEST_LINE: usize = 32 << 20;
 const LONGEST_ERROR: usize = 200;

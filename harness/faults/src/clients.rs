@@ -1,11 +1,12 @@
 //! The clients of a run, each with a thread, and the history that they share.
 
-use crate::client::{Connection, Received, brief, parse_answer};
-use crate::config::Client;
+use crate::client::{Connection, Received, TICK, brief, parse_answer};
+use crate::config::{Client, Test};
+use crate::error::Error;
 use crate::process::Tree;
 use crate::record::InjectedFault;
 use crate::site::Site;
-use crate::{Error, Test, lock};
+use proofmark_base::lock;
 use proofmark_history::Outcome;
 use proofmark_scenario::run::{ANY_STEP, Answer, Phase, Session, is_update};
 use proofmark_scenario::{Fault, Request, Rng, Traffic, Workload};
@@ -360,8 +361,6 @@ impl<'a> Worker<'a> {
     }
 }
 
-/// The time after which a thread that waits looks for changes.
-pub(crate) const TICK: Duration = Duration::from_millis(10);
 /// The rest after an unknown outcome. It doubles up to three times.
 const BACKOFF: Duration = Duration::from_millis(50);
 /// The time without a success after which a client is replaced.

@@ -4,7 +4,7 @@ mod faults;
 mod item;
 mod single;
 
-use crate::Error;
+use crate::error::Error;
 use crate::gaps::MISSING_FAULT;
 use crate::steps::Pattern;
 use crate::template::{Argument, List, Names, Template};
@@ -192,20 +192,6 @@ impl Test {
         // A store that syncs lazily needs a long run to show that anything survives.
         let default_ms = self.prefix_after.map(|_| self.nemesis.timeout_ms.saturating_mul(LAZY_STORE_TIMEOUTS));
         self.nemesis.paced(seed, self.duration.map(|duration| duration.as_millis() as u64).or(default_ms))
-    }
-
-    /// Returns the plan of a seed with only as many episodes as fit into a time. Returns `None` if the test has its own
-    /// plan or duration, or if the time is too short for each kind of fault to occur alone.
-    pub fn shortened_plan(&self, seed: u64, time: Duration) -> Option<Plan> {
-        let nemesis = self.nemesis_for(time.min(LONGEST_DURATION));
-        let is_free = self.fixed_plan.is_none() && self.duration.is_none();
-        (is_free && nemesis.round_ms() <= nemesis.duration_ms).then(|| nemesis.round(seed))
-    }
-
-    fn nemesis_for(&self, duration: Duration) -> Nemesis {
-        let mut nemesis = self.nemesis.clone();
-        nemesis.duration_ms = duration.as_millis() as u64;
-        nemesis
     }
 
     /// Returns the settings of a client or an observer, and the index of its node.

@@ -4,71 +4,38 @@
 //! They must outlive a killed test or change their whole process, so they cannot be threads. Each is this program
 //! again, with a hidden command.
 
-use std::process::ExitCode;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::{env, io};
 
-/// Runs a helper and returns its exit code, if this crate has started the process as one.
-///
-/// Call it first in `main`, before any thread exists. A program that cannot, such as a `#[test]`, needs this crate's
-/// program `proofmark-faults-helper` in its own directory, in the one above, on the `PATH`, or where Cargo has built it
-/// with the test.
-pub fn run_if_helper() -> Option<ExitCode> {
-    #[cfg(unix)]
-    return unix::run();
-    #[cfg(not(unix))]
-    None
+/// Returns the argument that may name a helper, and notes that this program runs helpers.
+pub(crate) fn requested() -> Option<String> {
+    CAN_BE_HELPER.store(true, Ordering::Relaxed);
+    env::args_os().nth(1)?.into_string().ok()
 }
 
-#[cfg(unix)]
-pub(crate) use unix::{SUPERVISOR, TRACED, program};
+/// Returns the program that runs helpers.
+pub(crate) fn program() -> io::Result<PathBuf> {
+    if CAN_BE_HELPER.load(Ordering::Relaxed) {
+        // This link still works if the program is rebuilt during a long run.
+        return if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() };
+    }
+    let (own, path) = (env::current_exe()?, env::var_os("PATH").unwrap_or_default());
+    // Cargo puts programs into `PROFILE`, and tests into `PROFILE/build/PACKAGE/HASH/out`.
+    let profile = own.ancestors().nth(4).filter(|above| above.ends_with("build")).and_then(Path::parent);
+    let near = own.ancestors().skip(1).take(2).chain(profile);
+    let directories = near.map(PathBuf::from).chain(env::split_paths(&path));
+    directories.map(|directory| directory.join(PROGRAM)).find(|file| file.is_file()).ok_or_else(|| {
+        io::Error::other(format!("call `proofmark_faults::run_if_helper` first in `main`, or install `{PROGRAM}`"))
+    })
+}
+
+static CAN_BE_HELPER: AtomicBool = AtomicBool::new(false);
+
+pub(crate) const SUPERVISOR: &str = "__faults-supervisor";
+pub(crate) const TRACED: &str = "__faults-traced";
 #[cfg(target_os = "linux")]
-pub(crate) use unix::{SWITCH, USER_PROBE};
-
-#[cfg(unix)]
-mod unix {
-    use std::path::{Path, PathBuf};
-    use std::process::ExitCode;
-    use std::sync::atomic::{AtomicBool, Ordering};
-    use std::{env, io};
-
-    pub(super) fn run() -> Option<ExitCode> {
-        CAN_BE_HELPER.store(true, Ordering::Relaxed);
-        let result = match env::args_os().nth(1)?.to_str()? {
-            SUPERVISOR => crate::process::supervise(),
-            TRACED => crate::machine::execute(),
-            #[cfg(target_os = "linux")]
-            SWITCH => crate::network::run_switch(),
-            #[cfg(target_os = "linux")]
-            USER_PROBE => crate::process::user::enter_namespace(),
-            _ => return None,
-        };
-        let Err(error) = result else { return Some(ExitCode::SUCCESS) };
-        eprintln!("error: {error}");
-        Some(ExitCode::FAILURE)
-    }
-
-    /// Returns the program that runs helpers.
-    pub(crate) fn program() -> io::Result<PathBuf> {
-        if CAN_BE_HELPER.load(Ordering::Relaxed) {
-            // This link still works if the program is rebuilt during a long run.
-            return if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() };
-        }
-        let (own, path) = (env::current_exe()?, env::var_os("PATH").unwrap_or_default());
-        // Cargo puts programs into `PROFILE`, and tests into `PROFILE/build/PACKAGE/HASH/out`.
-        let profile = own.ancestors().nth(4).filter(|above| above.ends_with("build")).and_then(Path::parent);
-        let near = own.ancestors().skip(1).take(2).chain(profile);
-        let directories = near.map(PathBuf::from).chain(env::split_paths(&path));
-        directories.map(|directory| directory.join(PROGRAM)).find(|file| file.is_file()).ok_or_else(|| {
-            io::Error::other(format!("call `proofmark_faults::run_if_helper` first in `main`, or install `{PROGRAM}`"))
-        })
-    }
-
-    static CAN_BE_HELPER: AtomicBool = AtomicBool::new(false);
-
-    pub(crate) const SUPERVISOR: &str = "__faults-supervisor";
-    pub(crate) const TRACED: &str = "__faults-traced";
-    #[cfg(target_os = "linux")]
-    pub(crate) const SWITCH: &str = "__faults-switch";
-    #[cfg(target_os = "linux")]
-    pub(crate) const USER_PROBE: &str = "__faults-user-probe";
-    const PROGRAM: &str = "proofmark-faults-helper";
-}
+pub(crate) const SWITCH: &str = "__faults-switch";
+#[cfg(target_os = "linux")]
+pub(crate) const USER_PROBE: &str = "__faults-user-probe";
+const PROGRAM: &str = "proofmark-faults-helper";

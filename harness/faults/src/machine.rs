@@ -21,17 +21,16 @@ mod tracer;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) use tracer::{execute, trace};
 
-use crate::lock;
-use crate::process::Launch;
 use clock::Clock;
 use disk::{Disk, Scope};
 use faults::{Active, Faults};
+use proofmark_base::lock;
 use proofmark_scenario::disk::{CrashStates, Settings};
 use proofmark_scenario::{Fault, FaultKind, Moment, Plan, Rng};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use std::{fmt, io};
 
 /// The hardware of a node. It outlives the node's processes, so a kill leaves their writes unsynced. Its clones are the
@@ -139,16 +138,6 @@ impl Machine {
             rng,
         };
         Self { parts: Parts::of(&plan.faults), state: Arc::new(Mutex::new(state)) }
-    }
-
-    /// Runs an empty command, and returns the reason if this system does not let it be traced.
-    pub(crate) fn probe(&self) -> Result<(), String> {
-        let log = crate::process::Log::new(Instant::now(), 1 << 10);
-        let launch = Launch::new([""; 0]).log(&log).on_machine(self);
-        match launch.start().map_err(|error| error.to_string())?.wait(LONGEST_PROBE) {
-            Some(status) if status.success() => Ok(()),
-            _ => Err(log.lines().pop().map_or("a traced process fails".to_owned(), |line| line.text)),
-        }
     }
 
     /// Begins a fault of a running disk or of the clocks.
@@ -290,4 +279,3 @@ pub(crate) const CLOCK_KINDS: [FaultKind; 3] = [FaultKind::ClockJump, FaultKind:
 const TOTAL_LOSS_PERCENT: u64 = 25;
 /// The same probability in a plan without `reordering`.
 const TOTAL_LOSS_PERCENT_WITHOUT_REORDERING: u64 = 50;
-const LONGEST_PROBE: Duration = Duration::from_mins(1);

@@ -17,6 +17,7 @@ mod rules;
 pub(crate) use namespaces::run_switch;
 pub use rules::{Effect, FaultId, LinkFault};
 
+use crate::process::Launch;
 use ports::Port;
 use proxy::{Proxies, Sender};
 use rules::Links;
@@ -121,7 +122,7 @@ impl Network {
 
     /// Returns a private IPv4 network with no route out, in which each host has a network namespace.
     ///
-    /// A partition drops packets. Only processes that are started [`on`](crate::process::Launch::on) a host can use
+    /// A partition drops packets. Only processes that are started [`on`](Launch::on) a host can use
     /// the network. It carries neither broadcasts nor multicasts.
     ///
     /// # Errors
@@ -142,11 +143,6 @@ impl Network {
             let _ = hosts;
             Err(io::Error::new(io::ErrorKind::Unsupported, "only Linux has network namespaces"))
         }
-    }
-
-    /// Returns whether the network can inject faults.
-    pub fn has_faults(&self) -> bool {
-        self.carrier.is_some()
     }
 
     /// Returns the IP address of a host.
@@ -197,11 +193,6 @@ impl Network {
         self.carrier()?.reset(self.links(hosts, peers))
     }
 
-    pub(crate) fn namespaces_of(&self, host: &str) -> Vec<PathBuf> {
-        let host = self.index(host);
-        self.carrier.as_ref().map_or_default(|carrier| carrier.namespaces_of(host))
-    }
-
     /// Puts a proxy in front of each port, for each of the senders to its host.
     fn with_proxies(mut self, senders_to: impl Fn(usize) -> Vec<Sender>) -> io::Result<Self> {
         let mut routes = Vec::new();
@@ -227,6 +218,17 @@ impl Network {
 
     fn index(&self, host: &str) -> usize {
         self.names.iter().position(|name| name == host).unwrap_or_else(|| panic!("the network has no host `{host}`"))
+    }
+}
+
+impl Launch {
+    /// Runs the command on a host of a network.
+    ///
+    /// # Panics
+    /// If the network has no such host.
+    pub fn on(self, network: &Network, host: &str) -> Self {
+        let host = network.index(host);
+        self.in_namespaces(network.carrier.as_ref().map_or_default(|carrier| carrier.namespaces_of(host)))
     }
 }
 

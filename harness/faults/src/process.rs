@@ -16,10 +16,9 @@ pub use log::{Line, Log};
 pub(crate) use supervisor::supervise;
 pub(crate) use tree::Tree;
 
-use crate::client::NodeStreams;
+use crate::helper;
 use crate::machine::{self, Machine};
-use crate::network::Network;
-use crate::{helper, lock};
+use proofmark_base::lock;
 use rustix::process::{Pid, Signal};
 use std::ffi::OsStr;
 use std::io::{self, BufReader, Write};
@@ -42,7 +41,13 @@ pub struct Launch {
     pipes_stdin: bool,
     log: Option<Log>,
     machine: Option<Machine>,
-    streams: Option<NodeStreams>,
+    streams: Option<Arc<dyn Streams>>,
+}
+
+/// The owner of the standard input and output of each start of a command.
+pub(crate) trait Streams: std::fmt::Debug + Send + Sync {
+    /// Takes the pipes of a process that has just started.
+    fn attach(&self, process: &mut Process) -> io::Result<()>;
 }
 
 /// A running command and all its descendants. Dropping it kills them, and waits until they are gone.
@@ -99,12 +104,9 @@ impl Launch {
         self
     }
 
-    /// Runs the command on a host of a network.
-    ///
-    /// # Panics
-    /// If the network has no such host.
-    pub fn on(mut self, network: &Network, host: &str) -> Self {
-        self.order.namespaces = network.namespaces_of(host);
+    /// Runs the command in the namespaces with these files, which it enters in their order.
+    pub(crate) fn in_namespaces(mut self, files: Vec<PathBuf>) -> Self {
+        self.order.namespaces = files;
         self
     }
 
@@ -126,8 +128,8 @@ impl Launch {
     }
 
     /// Hands the standard input and output of each start to a node's client.
-    pub(crate) fn with_streams(mut self, streams: &NodeStreams) -> Self {
-        self.streams = Some(streams.clone());
+    pub(crate) fn with_streams(mut self, streams: Arc<dyn Streams>) -> Self {
+        self.streams = Some(streams);
         self.piped_stdin().piped_stdout()
     }
 

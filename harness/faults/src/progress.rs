@@ -1,7 +1,6 @@
 //! Checks that a majority of the nodes keeps completing updates while the others have faults.
 
-use crate::record::{InjectedFault, Record};
-use crate::verdict::{BUSY, seconds, span};
+use crate::record::{BUSY, InjectedFault, Record, seconds, span};
 use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::run::{Failure, Rule, describe, is_update};
 use proofmark_scenario::{Fault, FaultKind};

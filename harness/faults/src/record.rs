@@ -1,14 +1,15 @@
 //! The plain data of a finished run. All times count from one instant, as do those of the history and the logs.
 
 use proofmark_base::gaps::{Accepted, Gap};
-use proofmark_history::{CheckResult, HistoryError, RecordedHistory};
-use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of};
+use proofmark_history::{CheckResult, Operation, Outcome, Place, RecordedHistory};
+use proofmark_scenario::run::{Coverage, Ending, Errors, Failure, client_of, kind_name};
 use proofmark_scenario::{Fault, FaultKind};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
 /// Everything that the verdict, the report and the page need.
+#[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "these facts of a run are independent")]
 pub(crate) struct Record {
     /// The name of the test, such as the path of its file.
@@ -24,7 +25,7 @@ pub(crate) struct Record {
     /// The clients' operations, with their times in nanoseconds.
     pub(crate) history: RecordedHistory,
     /// The result of the workload's checker.
-    pub(crate) checked: Result<CheckResult, HistoryError>,
+    pub(crate) checked: CheckResult,
     pub(crate) errors: Errors,
     /// The faults that began, in that order.
     pub(crate) faults: Vec<InjectedFault>,
@@ -204,6 +205,9 @@ pub(crate) struct Death {
     pub(crate) at: Duration,
     /// The exit status, as it is printed.
     pub(crate) status: String,
+    /// Whether it got `SIGKILL`, which the kernel sends when memory runs out.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) was_killed: bool,
 }
 
 /// The output of a node or a client.
@@ -217,3 +221,21 @@ pub(crate) struct HostLog {
     #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs tests"))]
     pub(crate) omitted_after: usize,
 }
+
+/// Returns the times of an operation's invocation and completion.
+pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
+    let time = |place: Place| Some(Duration::from_nanos(place.time()?.try_into().ok()?));
+    (time(operation.invocation()).unwrap_or_default(), time(operation.completion()))
+}
+
+/// Returns the name of a fault's kind, as the file has it.
+pub(crate) fn kind(fault: &Fault) -> String {
+    if fault.kind == FaultKind::Command { fault.name.clone() } else { kind_name(fault.kind) }
+}
+
+pub(crate) fn seconds(time: Duration) -> String {
+    format!("{:.3} s", time.as_secs_f64())
+}
+
+pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
+pub(crate) const BUSY: &str = "Repeat the run on a machine that is less busy.";

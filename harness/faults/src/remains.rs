@@ -1,7 +1,6 @@
 //! Saves the logs and the directories that the hosts of a run leave behind.
 
-use crate::record::HostLog;
-use crate::verdict::seconds;
+use crate::record::{HostLog, seconds};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};

@@ -1,19 +1,19 @@
 //! The result of a run, as text and JSON.
 
+mod page;
 #[cfg(test)]
 mod tests;
 
 use crate::gaps::MISSING_FAULT;
-use crate::page;
 use crate::progress::Progress;
-use crate::record::{InjectedFault, Record, StepCounts};
-use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW, seconds, span};
+use crate::record::{self, InjectedFault, Record, StepCounts, seconds, span};
+use crate::verdict::{self, Availability, Finding, LONG_OUTAGE, SLOW};
 use proofmark_base::Verdict;
 use proofmark_history::timeline::shortened;
 use proofmark_history::{RecordedHistory, Validity};
 use proofmark_scenario::FaultKind;
 pub(crate) use proofmark_scenario::run::describe;
-use proofmark_scenario::run::{Counts, Coverage, ReportText};
+use proofmark_scenario::run::{Counts, Coverage, ReportText, Rule};
 use serde_json::json;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,6 +50,11 @@ impl Report {
     /// Returns the broken rule: the name of an anomaly, or one of `exit`, `progress`, `recovery` and `trace`.
     pub fn rule(&self) -> Option<&str> {
         self.findings.first()?.rule()
+    }
+
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix runs campaigns"))]
+    pub(crate) fn is_exit(&self) -> bool {
+        self.findings.first().is_some_and(|finding| finding.rule == Some(Rule::Exit))
     }
 
     /// Returns a text that tells one cause of an `exit` from another. It is empty for the other rules.
@@ -105,7 +110,7 @@ impl Report {
         });
         let faults = record.faults.iter().map(|it| {
             json!({
-                "kind": verdict::kind(&it.fault), "hosts": it.fault.hosts, "peers": it.fault.peers,
+                "kind": record::kind(&it.fault), "hosts": it.fault.hosts, "peers": it.fault.peers,
                 "start_ms": ms(it.start), "end_ms": ms(it.end), "had_effect": it.had_effect,
                 "leader": non_empty(&it.fault.leader), "step": non_empty(&it.fault.step), "losses": it.losses,
                 "outage_ms": availability.outage(it.start, it.end).map(ms),
@@ -160,11 +165,11 @@ impl Report {
     /// Returns the sentences that qualify the verdict.
     pub fn notes(&self) -> Vec<String> {
         let Record { faults, checked, notes, .. } = &self.record;
-        let kind = |it: &InjectedFault| verdict::kind(&it.fault);
+        let kind = |it: &InjectedFault| record::kind(&it.fault);
         let effective: BTreeSet<_> = faults.iter().filter(|it| it.had_effect).map(kind).collect();
         let idle: BTreeSet<_> = faults.iter().map(kind).filter(|kind| !effective.contains(kind)).collect();
         let idle = idle.iter().map(|kind| format!("No `{kind}` had an effect."));
-        let given = notes.iter().chain(checked.iter().flat_map(|it| &it.notes)).cloned();
+        let given = notes.iter().chain(&checked.notes).cloned();
         let is_unchecked = self.record.progress.is_some() && self.progress.judged == 0;
         // A note of the run already names the faults that are left out, with the reason.
         let mut gaps = verdict::gaps_of(&self.record);

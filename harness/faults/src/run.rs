@@ -2,6 +2,7 @@
 
 mod aim;
 mod commands;
+mod finished;
 mod injection;
 mod load;
 mod machines;
@@ -9,25 +10,35 @@ mod monitor;
 mod pacing;
 mod readiness;
 mod stall;
+mod watch;
 
-use crate::clients::{self, Clients, TICK};
+pub use finished::Run;
+pub use watch::{SecondChance, Watch};
+
+use crate::client::TICK;
+use crate::clients::{self, Clients};
+use crate::cluster::Cluster;
 use crate::config::{CONTROL, Test};
+use crate::error::Error;
 use crate::machine::{Machine, Parts};
 use crate::network::LinkFault;
 use crate::process::Launch;
 use crate::record::{Death, InjectedFault, LeftOut, Record};
+use crate::report::Report;
 use crate::site::Site;
-use crate::{Cluster, Error, Report, Run, Watch, lock};
 use aim::Aim;
 use commands::{Job, problem_of};
 use injection::Active;
 use load::{Load, Stopwatch};
 use monitor::Monitor;
+use proofmark_base::lock;
 use proofmark_history::{CheckResult, Limits, RecordedHistory};
 use proofmark_scenario::run::{Coverage, Failure, Phase, Settings};
 use proofmark_scenario::{Fault, Plan};
 use readiness::Readiness;
+use rustix::process::Signal;
 use std::collections::{BTreeMap, VecDeque};
+use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::Mutex;
 use std::thread::{self, sleep};
@@ -94,7 +105,20 @@ enum Stop {
 /// Ends the clients' threads when it is dropped, also by a panic.
 struct ClientsGuard<'a>(&'a Mutex<Clients>);
 
-pub(crate) fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+impl Test {
+    /// Runs a plan on a new cluster. No process is left when this returns.
+    ///
+    /// The program's `main` must begin with [`run_if_helper`](crate::run_if_helper).
+    ///
+    /// # Errors
+    /// If the plan does not fit the test, the cluster does not start, a command fails, or a client breaks the protocol.
+    pub fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        self.validate(plan)?;
+        run(self, plan, watch)
+    }
+}
+
+fn run(test: &Test, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
     let site = Site::new(test, plan)?;
     let clients = Mutex::new(Clients::new(test, &plan.traffic));
     let mut runner = Runner {
@@ -342,7 +366,8 @@ impl Runner<'_> {
     fn note_deaths(&mut self) {
         let at = self.site.started.elapsed();
         for (node, status) in self.cluster.exits() {
-            let death = Death { node, at, status: status.to_string() };
+            let was_killed = status.signal() == Some(Signal::KILL.as_raw());
+            let death = Death { node, at, status: status.to_string(), was_killed };
             if !self.excuses(&death) {
                 self.deaths.push(death);
             }
@@ -401,11 +426,14 @@ impl Runner<'_> {
         if has_early_anomaly && checked.as_ref().is_ok_and(|checked| checked.anomalies.is_empty()) {
             truncated = Some("The run ended at an anomaly that the final check has not confirmed.".to_owned());
         }
-        if let (Err(error), true) = (&checked, self.deaths.is_empty()) {
-            return Err(Error::new(format!(
-                "a client has answered with a value that the workload does not allow: {error}"
-            )));
-        }
+        let checked = match checked {
+            Ok(checked) => checked,
+            Err(error) if self.deaths.is_empty() => {
+                let problem = "a client has answered with a value that the workload does not allow";
+                return Err(Error::new(format!("{problem}: {error}")));
+            }
+            Err(error) => CheckResult::undecided(format!("It has an error: {error}")),
+        };
         let left_out = site.left_out(plan);
         notes.extend(left_out.iter().map(LeftOut::explain));
         notes.extend(self.aim.remark_on_roles());
@@ -448,33 +476,20 @@ impl Runner<'_> {
             clients: self.site.clients(),
             known_nodes: self.site.known_nodes(),
             history,
-            checked: Ok(CheckResult::undecided("It has not been checked.")),
-            errors: BTreeMap::new(),
+            checked: CheckResult::undecided("It has not been checked."),
             faults,
-            coverage: Coverage::default(),
             timeout: self.timeout(),
             progress: nemesis.abilities.progress_ms.map(Duration::from_millis),
             faults_start: self.faults_start.unwrap_or(now),
             faults_end: self.faults_end.unwrap_or(now),
-            expects_faults: true,
-            left_out: Vec::new(),
             accepted: accepted.clone(),
-            unfollowed: Vec::new(),
             bypasses_links: self.bypasses_links,
-            bypasses_disks: false,
-            unrecovered: None,
             has_stalled_alone: self.has_stalled_alone,
             delays: self.load.delays.clone(),
-            is_starved: false,
-            deaths: Vec::new(),
-            logs: Vec::new(),
-            is_interrupted: false,
-            truncated: None,
-            has_early_anomaly: false,
             has_only_unfinished_restarts: self.readiness.has_only_unfinished_restarts(),
             has_found_leader: self.aim.has_found_leader(),
             steps: self.aim.steps,
-            notes: Vec::new(),
+            ..Record::default()
         }
     }
 

@@ -1,23 +1,23 @@
 //! The surroundings of one run: its directory, its network and its logs, and the commands that run in them.
 
-use crate::Error;
 use crate::client::NodeStreams;
 use crate::config::{CONTROL, Client, Command, Environment, Test};
+use crate::error::Error;
 use crate::machine::{Machine, Parts};
 use crate::network::{Host, Lack, Network};
 #[cfg(target_os = "linux")]
 use crate::process::user;
 use crate::process::{Launch, Log};
-use crate::record::{HostLog, LeftOut};
+use crate::record::{HostLog, LeftOut, kind};
 use crate::template::{Scope, Template};
-use crate::verdict::{explain_exit, kind};
+use crate::verdict::explain_exit;
 use proofmark_scenario::{Fault, Plan, Rng};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use std::{fs, iter};
 use tempfile::TempDir;
 
@@ -94,7 +94,7 @@ impl<'a> Site<'a> {
         let machines: Vec<_> = (0..self.test.nodes.each.len()).map(machine).collect();
         // MariaDB takes this file system for persistent memory, and makes no syncs there.
         let is_memory = parts.disk && real.starts_with("/dev/shm");
-        match if is_memory { Err(IN_MEMORY.to_owned()) } else { machines[0].probe() } {
+        match if is_memory { Err(IN_MEMORY.to_owned()) } else { probe(&machines[0]) } {
             Ok(()) => self.machines = machines,
             Err(reason) => self.no_machines = Some(reason),
         }
@@ -132,7 +132,7 @@ impl<'a> Site<'a> {
     pub(crate) fn of_start(&self, node: usize, command: &Command) -> Launch {
         let mut launch = self.of_node(node, command);
         if let Some(streams) = self.streams.get(node) {
-            launch = launch.with_streams(streams);
+            launch = launch.with_streams(Arc::new(streams.clone()));
         }
         if let Some(machine) = self.machines.get(node) { launch.on_machine(machine) } else { launch }
     }
@@ -255,6 +255,16 @@ impl<'a> Site<'a> {
     }
 }
 
+/// Runs an empty command on a machine, and returns the reason if this system does not let it be traced.
+fn probe(machine: &Machine) -> Result<(), String> {
+    let log = Log::new(Instant::now(), 1 << 10);
+    let launch = Launch::new([""; 0]).log(&log).on_machine(machine);
+    match launch.start().map_err(|error| error.to_string())?.wait(LONGEST_PROBE) {
+        Some(status) if status.success() => Ok(()),
+        _ => Err(log.lines().pop().map_or("a traced process fails".to_owned(), |line| line.text)),
+    }
+}
+
 /// The start of the name of a run's directory. The rest is random.
 pub(crate) const DIRECTORY_PREFIX: &str = "proofmark-faults-";
 const FOR_TUN: &str = "Let this user read and write /dev/net/tun, with `sudo modprobe tun` and \
@@ -273,3 +283,4 @@ const MACHINE: u64 = 3;
 /// The limit of each host's log.
 const LOG_BYTES: usize = 16 << 20;
 const SHOWN_LINES: usize = 12;
+const LONGEST_PROBE: Duration = Duration::from_mins(1);

@@ -108,7 +108,7 @@ const MOST_STEPS: usize = 10_000;
 
 #[cfg(test)]
 mod tests {
-    use super::{Pattern, Rarity};
+    use super::*;
     use proofmark_scenario::Rng;
 
     const ETCD: &str = "raft2026/03/01 09:15:02 INFO: 8e9e05c52164694d became leader at term 2";

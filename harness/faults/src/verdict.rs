@@ -10,12 +10,12 @@ pub(crate) use prefix::allow_prefix;
 
 use crate::gaps::{MISSING_FAULT, UNUSED_DIRECTORY};
 use crate::progress::Progress;
-use crate::record::{Death, InjectedFault, Record};
+use crate::record::{Death, InjectedFault, Record, seconds, span};
 use proofmark_base::Verdict;
 use proofmark_base::gaps::{Gap, Refusal};
-use proofmark_history::{CheckResult, Operation, Outcome, Place, Validity, durability};
-use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update, kind_name};
-use proofmark_scenario::{Fault, FaultKind};
+use proofmark_history::{Outcome, Validity, durability};
+use proofmark_scenario::FaultKind;
+use proofmark_scenario::run::{self, Counts, Evidence, Failure, Rule, is_update};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -52,8 +52,7 @@ impl Finding {
     fn of(record: &Record, finding: run::Finding) -> Self {
         match finding {
             run::Finding::Broken(failure) => {
-                let checked = record.checked.as_ref().ok();
-                let first_read = checked.and_then(|it| durability::first_read_of_loss(it, failure.rule.name()));
+                let first_read = durability::first_read_of_loss(&record.checked, failure.rule.name());
                 let showing = if first_read.is_some() { first_read.as_slice() } else { &failure.operations };
                 let spans = showing.iter().map(|&index| span(&record.history.operations()[index]));
                 let last_end = spans.map(|(start, end)| end.unwrap_or(start)).max();
@@ -68,7 +67,7 @@ impl Finding {
         }
     }
 
-    fn of_death(record: &Record, Death { node, at, status }: &Death) -> Self {
+    fn of_death(record: &Record, Death { node, at, status, .. }: &Death) -> Self {
         let faults = || record.faults.iter().filter(|injected| injected.fault.hosts.contains(node));
         // Only the lines since the node's last start can explain its end. The last of them may arrive after it.
         let restarts = || faults().filter(|injected| injected.fault.kind.restarts()).map(|injected| injected.end);
@@ -89,11 +88,8 @@ impl Finding {
     }
 
     fn of_refusal(record: &Record, refusal: &Refusal) -> Self {
-        let mut sentences: Vec<_> = refusal.text.lines().map(str::to_owned).collect();
-        // The line that accepts the gaps stays the last.
-        let acceptance = sentences.pop();
-        sentences.extend(record.left_out.iter().map(|group| group.remedy.to_owned()));
-        sentences.extend(acceptance);
+        let remedies = record.left_out.iter().map(|group| group.remedy);
+        let sentences = refusal.text.lines().chain(remedies).map(str::to_owned).collect();
         Self { sentences, ..Self::new(refusal.verdict, "") }
     }
 
@@ -121,12 +117,7 @@ impl Finding {
 
 /// Returns all findings, the worst first.
 pub(crate) fn findings(record: &Record, progress: &Progress) -> Vec<Finding> {
-    let checked = match &record.checked {
-        Ok(checked) => checked,
-        Err(error) => &CheckResult::undecided(format!("It has an error: {error}")),
-    };
-    let evidence =
-        Evidence { history: &record.history, checked, clients: record.clients.len(), ending: record.ending() };
+    let evidence = Evidence { history: &record.history, checked: &record.checked, ending: record.ending() };
     let mut findings: Vec<_> = evidence.findings().into_iter().map(|finding| Finding::of(record, finding)).collect();
     // Ctrl-C in a terminal also ends the nodes that get it.
     if !record.is_interrupted {
@@ -250,25 +241,8 @@ impl Availability {
     }
 }
 
-/// Returns the times of an operation's invocation and completion.
-pub(crate) fn span(operation: &Operation) -> (Duration, Option<Duration>) {
-    let time = |place: Place| Some(Duration::from_nanos(place.time()?.try_into().ok()?));
-    (time(operation.invocation()).unwrap_or_default(), time(operation.completion()))
-}
-
-/// Returns the name of a fault's kind, as the file has it.
-pub(crate) fn kind(fault: &Fault) -> String {
-    if fault.kind == FaultKind::Command { fault.name.clone() } else { kind_name(fault.kind) }
-}
-
-pub(crate) fn seconds(time: Duration) -> String {
-    format!("{:.3} s", time.as_secs_f64())
-}
-
-pub(crate) const OUTCOMES: [Outcome; 3] = [Outcome::Ok, Outcome::Fail, Outcome::Info];
 const STOPPED_BY_COMMAND: &str = "If your own fault is meant to stop the node, make its command `stop` in [nodes] \
     instead, and ask for the kind `graceful-stop`.";
-pub(crate) const BUSY: &str = "Repeat the run on a machine that is less busy.";
 const FEWEST_SUCCESSES: usize = 5;
 /// Number of attempts after which a function without any success cannot be bad luck.
 const FAIR_TRIES: usize = 30;

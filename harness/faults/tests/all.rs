@@ -29,6 +29,10 @@ mod config;
 mod defaults;
 #[cfg(unix)]
 mod examples;
+#[cfg(unix)]
+mod fixtures;
+#[path = "../../check/tests/imports.rs"]
+mod imports;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
 #[cfg(unix)]
@@ -45,8 +49,6 @@ mod puppet;
 mod run;
 #[cfg(unix)]
 mod single;
-#[cfg(unix)]
-mod stretch;
 #[cfg(unix)]
 mod surroundings;
 

@@ -1,11 +1,11 @@
 //! Campaigns with several clusters. The tests choose the flaw of each run, and so play the part of the load.
 
+use crate::fixtures::{events, plan_of, set};
 use proofmark_faults::internal::{Campaign, Event, Executor, Jobs, shrink};
 use proofmark_faults::{Error, Plan, Run, SecondChance, Test, Watch};
 use proofmark_scenario::FaultKind;
-use std::convert::Infallible;
+use serde_json::json;
 use std::num::NonZero;
-use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Barrier, Mutex};
 use std::thread;
@@ -144,16 +144,14 @@ impl Script {
         };
         change(&mut campaign);
 
-        let mut events = Vec::new();
-        let Ok(_) = campaign.run(self, |event| {
-            events.push(match event {
+        let events = events(&campaign, self, |event| {
+            Some(match event {
                 Event::Judged { run, .. } => outcome(run),
                 Event::SetAside { result, .. } => format!("set aside: {}", result.map_or("error".to_owned(), outcome)),
                 Event::Failed(..) => "error".to_owned(),
                 Event::Overtime(_) => "overtime".to_owned(),
                 Event::Note(text) | Event::Refused { text, .. } => text,
-            });
-            Ok::<_, Infallible>(())
+            })
         });
         assert_eq!(self.running.load(SeqCst), 0);
         events
@@ -179,10 +177,6 @@ impl Executor for Script {
         let result = if flaw == SLOW { run_slowly("none", plan, watch) } else { test(flaw).run(plan, watch) };
         self.running.fetch_sub(1, SeqCst);
         result
-    }
-
-    fn free_memory(&self) -> Option<u64> {
-        None
     }
 }
 
@@ -218,26 +212,19 @@ fn run_slowly(flaw: &str, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> 
 }
 
 fn test(flaw: &str) -> Test {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/set.toml");
-    let mut text = std::fs::read_to_string(&path).unwrap();
-    if flaw == NO_START {
-        text = text.replace("grep", "false");
-    }
+    let changes: &[_] = if flaw == NO_START { &[("grep", "false")] } else { &[] };
     let is_slow = flaw.contains(':');
     let recovery = if is_slow || flaw == "read-only" { "500ms" } else { "60s" };
     // With stale reads, only the final ones can show a loss.
     let linearizable = if is_slow { "false" } else { "true" };
-    let variables = [("flaw", flaw), ("linearizable", linearizable), ("recovery", recovery)];
-    Test::parse(&text, &path, &variables.map(|(name, value)| (name.to_owned(), value.to_owned()))).unwrap()
+    set(&[("flaw", flaw), ("linearizable", linearizable), ("recovery", recovery)], changes)
 }
 
 fn plan() -> Plan {
     // The kill waits for an update, since a run with only the successes of its recovery may be vacuous.
-    let text = r#"{"version": 2, "seed": 8, "duration_ms": 400, "faults": [
-        {"kind": "pause", "start_ms": 0, "end_ms": 20, "hosts": ["n1"]},
-        {"kind": "kill", "start_ms": 300, "end_ms": 320, "hosts": ["n1"], "when_serving": true}
-    ]}"#;
-    Plan::from_json(text).unwrap()
+    let pause = json!({"kind": "pause", "start_ms": 0, "end_ms": 20, "hosts": ["n1"]});
+    let kill = json!({"kind": "kill", "start_ms": 300, "end_ms": 320, "hosts": ["n1"], "when_serving": true});
+    plan_of(8, 400, &json!([pause, kill]))
 }
 
 const TWO: Jobs = Jobs::Fixed(NonZero::new(2).unwrap());

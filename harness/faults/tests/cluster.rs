@@ -1,24 +1,12 @@
 //! Runs with aimed faults, graceful stops, commands in the background, observers and the check of progress.
 
-use crate::stretch::{run_stretching, run_until_stalled};
-use proofmark_faults::{Plan, Report, Run, Test, Verdict};
+use crate::fixtures::{THREE, log, run_stretching, run_until_stalled, set};
+use proofmark_faults::{Plan, Report, Test, Verdict};
 use serde_json::json;
-use std::fs;
-use std::path::Path;
 
-const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/set.toml");
-/// Three nodes, of which only the first has clients.
-const THREE: [(&str, &str); 2] =
-    [("count = 1", "count = 3"), (r#""client", "{address}""#, r#""client", "{n1.address}""#)];
-
-/// Returns the test with some texts replaced.
+/// Returns the linearizable test with some texts replaced.
 fn test(flaw: &str, changes: &[(&str, &str)]) -> Test {
-    let text = changes.iter().fold(fs::read_to_string(FILE).unwrap(), |text, (old, new)| {
-        assert!(text.contains(old), "{old}");
-        text.replacen(old, new, 1)
-    });
-    let variables = [("flaw".into(), flaw.into()), ("linearizable".into(), "true".into())];
-    Test::parse(&text, Path::new(FILE), &variables).unwrap()
+    set(&[("flaw", flaw), ("linearizable", "true")], changes)
 }
 
 /// Returns a plan whose faults each have a kind, a start, an end, a host and further fields.
@@ -29,11 +17,6 @@ fn plan(faults: &[(&str, u64, u64, &str, &str)]) -> Plan {
     });
     let faults = faults.collect::<Vec<_>>().join(",");
     Plan::from_json(&format!(r#"{{"version":2,"seed":8,"duration_ms":{duration_ms},"faults":[{faults}]}}"#)).unwrap()
-}
-
-fn log(run: &Run, host: &str) -> String {
-    let parent = tempfile::tempdir().unwrap();
-    fs::read_to_string(run.save(parent.path(), "run").unwrap().join(format!("logs/{host}.log"))).unwrap()
 }
 
 fn field_of_faults(report: &Report, field: &str) -> serde_json::Value {

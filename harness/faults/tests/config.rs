@@ -1,14 +1,12 @@
 //! The file of a test, and the errors for its mistakes.
 
+use crate::fixtures::SET as FILE;
 use proofmark_faults::Test;
 use proofmark_faults::internal::KINDS;
-use proofmark_scenario::{FaultKind, Plan, Rng};
+use proofmark_scenario::{FaultKind, Rng};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
-
-const FILE: &str = include_str!("system/set.toml");
 
 fn parse(text: &str) -> Result<Test, String> {
     Test::parse(text, Path::new("set.toml"), &[]).map_err(|error| error.to_string())
@@ -129,18 +127,6 @@ fn of_the_faults_of_disks_and_clocks_only_the_crash_is_a_default() {
     assert_eq!(has(&FILE.replace("[faults]", "[faults]\nkinds = ['kill']")), [false; 3]);
     assert_eq!(has(&all), [true, true, false]);
     assert_eq!(has(&all.replace("count = 1", "count = 3")), [true; 3]);
-}
-
-#[test]
-fn a_plan_can_be_shortened_to_each_kind_alone_but_no_further() {
-    let test = parse(FILE).unwrap();
-    let kinds = |plan: &Plan| plan.faults.iter().map(|fault| fault.kind).collect::<BTreeSet<_>>();
-    let whole = test.plan(1);
-    let time = Duration::from_millis(whole.duration_ms * 3 / 4);
-    let shortened = test.shortened_plan(1, time).unwrap();
-    assert!(shortened.duration_ms <= whole.duration_ms * 3 / 4);
-    assert_eq!(kinds(&shortened), kinds(&whole));
-    assert_eq!(test.shortened_plan(1, Duration::from_millis(500)), None);
 }
 
 #[test]

@@ -1,29 +1,13 @@
 //! Tests whose files name no kinds of fault, and so have power losses.
 
-use proofmark_faults::{Report, Test, Verdict};
+use crate::fixtures::embedded;
+use proofmark_faults::{Report, Verdict};
 use proofmark_scenario::FaultKind;
-use std::path::Path;
 
 /// Runs the beginning of a default plan against SQLite, which keeps its database in this directory.
 fn run(directory: &str, synchronous: &str, accepted: &[&str]) -> Report {
-    // The plan waits for updates, and the long timeouts let it do so however slow the machine is.
-    let file = format!(
-        "[nodes]
-        count = 1
-        start = ['python3', '-S', 'sqlite_store.py', '{directory}/set.db', '{synchronous}']
-        requests = 'stdin'
-        [client]
-        timeout = '60s'
-        [workload]
-        name = 'set'
-        linearizable = true
-        [faults]
-        timeout = '20s'
-        quiet = '0s'"
-    );
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/sqlite_store.toml");
-    let mut test = Test::parse(&file, &path, &[]).unwrap();
-    test.accept(accepted.iter().copied());
+    let start = format!("start = ['python3', '-S', 'sqlite_store.py', '{directory}/set.db', '{synchronous}']");
+    let test = embedded(&start, "", accepted);
 
     let mut plan = test.plan(1);
     plan.faults.retain(|fault| fault.kind == FaultKind::Crash && fault.step.is_empty() && fault.pace.start_after > 0);

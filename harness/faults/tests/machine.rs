@@ -1,11 +1,10 @@
 //! Disk and clock faults, for nodes that make all kinds of system call.
 
 use nix::libc;
-use proofmark_faults::{Plan, Report, Test, Verdict};
+use proofmark_faults::{Plan, Report, Verdict};
 use proofmark_scenario::FaultKind;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::{fs, thread};
 use tempfile::TempDir;
 
@@ -44,7 +43,7 @@ impl Outcome {
             timeout = "20s"
             "#
         );
-        let mut test = Test::parse(&file, Path::new(DIRECTORY).join("calls.toml").as_path(), &[]).unwrap();
+        let mut test = crate::fixtures::parse(&file, &[]).unwrap();
         test.accept(accepted.iter().copied());
         let with_hosts = |fault: &&str| {
             let hosts = if [TORN_WRITE, DISCARDING_SYNC].contains(fault) { &[] } else { nodes };
@@ -325,4 +324,3 @@ const STRICT: &str = r#"durability = "strict""#;
 const CRASH: &str = r#""kind":"crash","start_ms":0,"end_ms":1"#;
 const TORN_WRITE: &str = r#""kind":"torn-write","start_ms":0,"end_ms":0"#;
 const DISCARDING_SYNC: &str = r#""kind":"discarding-sync","start_ms":0,"end_ms":0"#;
-const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system");

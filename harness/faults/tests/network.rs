@@ -206,7 +206,7 @@ mod namespaces {
             let error = Network::namespaces(&hosts()).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::Unsupported);
             assert!(error.to_string().starts_with("cannot create a "), "{error}");
-            assert!(!Network::direct(&[Host::new("a", 1)]).unwrap().has_faults());
+            assert!(Network::direct(&[Host::new("a", 1)]).unwrap().reset(&["a"], &["a"]).is_err());
         }
     }
 }

@@ -1,15 +1,15 @@
 //! Runs that are paced by events and checked as they go. Their plans would take hours at the pace of their times.
 
-use crate::stretch::run_until_stalled;
+use crate::fixtures::{THREE, log, plan_of, run_until_stalled, set};
 use proofmark_faults::{Plan, Run, SecondChance, Test, Verdict, Watch};
 use proofmark_history::{Operation, Outcome};
 use serde_json::{Value as Json, json};
 use std::cell::RefCell;
-use std::fs;
-use std::path::Path;
 
-const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/set.toml");
 const START: &str = r#"start = ["python3","#;
+/// The changes that give the set two nodes, of which only the second has clients.
+const TWO: [(&str, &str); 2] =
+    [("count = 1", "count = 2"), (r#""client", "{address}""#, r#""client", "{n2.address}""#)];
 const MINUTE_MS: u64 = 60_000;
 
 /// Ends the faults once the progress has had some texts in their order.
@@ -39,14 +39,8 @@ impl Watch for Alone {
 
 /// Returns the test with some texts replaced.
 fn test(changes: &[(&str, &str)]) -> Test {
-    let mut text = fs::read_to_string(FILE).unwrap();
-    for (old, new) in changes {
-        assert!(text.contains(old), "{old}");
-        text = text.replacen(old, new, 1);
-    }
     // Syncs are slow on a busy disk, and no test here loses power.
-    let text = text.replace(r#""none""#, r#""never-syncs""#);
-    Test::parse(&text, Path::new(FILE), &[]).unwrap()
+    set(&[("flaw", "never-syncs")], changes)
 }
 
 /// Returns the beginning of a command `start` that runs a script before each restart.
@@ -57,9 +51,7 @@ fn before_restart(script: &str) -> String {
 /// Returns a plan of short faults of `n1` with the same pace.
 fn series(kind: &str, count: u64, gap_ms: u64, pace: &Json) -> Plan {
     let fault = |start_ms: u64| json!({"kind": kind, "start_ms": start_ms, "end_ms": start_ms + 1, "hosts": ["n1"], "pace": pace});
-    let faults: Vec<_> = (1..=count).map(|number| fault(number * gap_ms)).collect();
-    let plan = json!({"version": 7, "seed": 8, "duration_ms": count * gap_ms + 1, "faults": faults});
-    Plan::from_json(&plan.to_string()).unwrap()
+    plan_of(8, count * gap_ms + 1, &(1..=count).map(|number| fault(number * gap_ms)).collect())
 }
 
 fn endless(kind: &str) -> Plan {
@@ -79,14 +71,12 @@ fn a_fault_of_the_next_leader_waits_for_its_election() {
         [node.n3]
         role = ["sh", "-c", 'echo >>"$0"; [ $(wc -l <"$0") -ge 3 ] && echo leader', "{shared}/asked"]
         [client]"#;
-    let client = (r#""client", "{address}""#, r#""client", "{n1.address}""#);
-    let test = test(&[("count = 1", "count = 3"), client, ("[client]", roles)]);
-    let plan = json!({"version": 7, "seed": 8, "duration_ms": 500, "faults": [
+    let test = test(&[THREE[0], THREE[1], ("[client]", roles)]);
+    let faults = json!([
         {"kind": "pause", "start_ms": 10, "end_ms": 400, "hosts": ["n2"], "leader": "n2", "pace": {"ready": true}},
         {"kind": "pause", "start_ms": 300, "end_ms": 450, "hosts": ["n1"], "leader": "n1"},
-    ]});
-
-    let report = test.run(&Plan::from_json(&plan.to_string()).unwrap(), &()).unwrap().report;
+    ]);
+    let report = test.run(&plan_of(8, 500, &faults), &()).unwrap().report;
     assert_eq!(report.json()["faults"][1]["leader"], "n3", "{report}");
 }
 
@@ -96,20 +86,14 @@ fn each_kill_waits_for_a_slow_restart() {
     let test = test(&[(START, &before_restart("sleep 0.2"))]);
     let run = test.run(&series("kill", 3, 2, &json!({"ready": true})), &()).unwrap();
 
-    let parent = tempfile::tempdir().unwrap();
-    let log = fs::read_to_string(run.save(parent.path(), "run").unwrap().join("logs/n1.log")).unwrap();
-    assert_eq!(log.matches("has opened its data").count(), 4, "{}", run.report);
+    assert_eq!(log(&run, "n1").matches("has opened its data").count(), 4, "{}", run.report);
 }
 
 #[test]
 fn a_run_in_which_no_restart_finishes_is_vacuous() {
     needs_python!();
     let start = before_restart("sleep 600");
-    let test = test(&[
-        (START, &start),
-        ("count = 1", "count = 2"),
-        (r#""client", "{address}""#, r#""client", "{n2.address}""#),
-    ]);
+    let test = test(&[(START, &start), TWO[0], TWO[1]]);
     let report = test.run(&series("kill", 55, 100, &json!({})), &()).unwrap().report;
     assert_eq!(report.verdict(), Verdict::Vacuous, "{report}");
     assert!(report.to_string().contains("No restarted node became ready"), "{report}");
@@ -118,11 +102,7 @@ fn a_run_in_which_no_restart_finishes_is_vacuous() {
 #[test]
 fn an_outage_lasts_for_its_updates() {
     needs_python!();
-    let test = test(&[
-        ("count = 1", "count = 2"),
-        (r#""client", "{address}""#, r#""client", "{n2.address}""#),
-        ("100ms", "1m"),
-    ]);
+    let test = test(&[TWO[0], TWO[1], ("100ms", "1m")]);
     let mut plan = series("kill", 1, 1, &json!({"end_after": 150}));
     plan.duration_ms = 60 * MINUTE_MS;
     plan.faults[0].end_ms = plan.duration_ms;
@@ -146,7 +126,7 @@ fn a_deadline_ends_the_plan_and_is_not_saved() {
 #[test]
 fn a_loss_ends_the_faults_and_is_confirmed_by_final_reads() {
     needs_python!();
-    let test = test(&[(r#""none""#, r#""forgets""#), (r#""false""#, r#""true""#)]);
+    let test = set(&[("flaw", "forgets"), ("linearizable", "true")], &[]);
     let run = test.run(&endless("kill"), &()).unwrap();
     assert_eq!(run.report.rule(), Some("lost-element"), "{}", run.report);
     assert!(run.plan.faults.len() < 1_000);
@@ -166,7 +146,7 @@ fn a_certain_anomaly_ends_the_run_without_final_reads() {
 fn the_faults_resume_if_the_missing_updates_were_only_late() {
     needs_python!();
     let watch = EndAfter(vec!["the faults are suspended", "the faults resume", "pause of", "pause of"].into());
-    let run = test(&[(r#""none""#, r#""starves""#)]).run(&endless("pause"), &watch).unwrap();
+    let run = set(&[("flaw", "starves")], &[]).run(&endless("pause"), &watch).unwrap();
     assert_eq!(run.report.verdict(), Verdict::Ok, "{}", run.report);
     assert!(watch.must_end_faults());
     assert_eq!(count(&run, Operation::is_final), 2);
@@ -179,8 +159,8 @@ fn a_stall_ends_the_faults_only_if_it_breaks_the_rule_of_progress() {
         let clients = format!("count = 2\nenv = {{ NODES = '{known}',");
         let test = test(&[
             ("count = 2\nenv = {", &clients),
-            ("count = 1", "count = 3"),
-            (r#""client", "{address}""#, r#""client", "{n1.address}""#),
+            THREE[0],
+            THREE[1],
             ("[faults]", &format!("[faults]\nprogress = '{limit}'")),
         ]);
         let mut plan = series("kill", 2, MINUTE_MS, &json!({"ready": true, "start_after": 5}));

@@ -1,10 +1,9 @@
 //! The gaps of a whole campaign. The tests choose the faults of each run, and so play the part of chance.
 
+use crate::fixtures::{embedded, events, plan_of};
 use proofmark_faults::internal::{Campaign, Event, Executor, Jobs};
 use proofmark_faults::{Error, Plan, Run, Test, Watch};
 use serde_json::json;
-use std::convert::Infallible;
-use std::path::Path;
 
 /// Gives the run of each seed the kind of fault at that index, and all further runs the last.
 struct Chance<'a> {
@@ -24,12 +23,7 @@ impl Executor for Chance<'_> {
                 "pace": {"ready": true, "start_after": 10},
             })
         });
-        let plan = json!({"version": 7, "seed": plan.seed, "duration_ms": 120_001, "faults": faults});
-        self.test.run(&Plan::from_json(&plan.to_string()).unwrap(), watch)
-    }
-
-    fn free_memory(&self) -> Option<u64> {
-        None
+        self.test.run(&plan_of(plan.seed, 120_001, &json!(faults)), watch)
     }
 }
 
@@ -40,43 +34,16 @@ fn verdicts(role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec
 
 /// Like [`verdicts`], for a campaign that may take its promises from a written plan.
 fn verdicts_of_plan(plan: Option<Plan>, role: &str, setting: &str, kinds: &[&str], accepted: &[&str]) -> Vec<String> {
-    let file = format!(
-        "[nodes]
-        count = 1
-        start = ['python3', '-S', 'embedded.py', '{{dir}}/set', 'none']
-        requests = 'stdin'
-        role = ['echo', '{role}']
-        [client]
-        timeout = '60s'
-        [workload]
-        name = 'set'
-        linearizable = true
-        [faults]
-        kinds = ['kill', 'pause']
-        timeout = '20s'
-        quiet = '0s'
-        {setting}"
-    );
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/embedded.toml");
-    let mut test = Test::parse(&file, &path, &[]).unwrap();
-    test.accept(accepted.iter().copied());
-
-    let test = &test;
+    let nodes = format!("start = ['python3', '-S', 'embedded.py', '{{dir}}/set', 'none']\nrole = ['echo', '{role}']");
+    let test = &embedded(&nodes, &format!("kinds = ['kill', 'pause']\n{setting}"), accepted);
     let campaign =
         Campaign { test, plan, first_seed: 0, max_runs: Some(1), time: None, jobs: Jobs::ONE, keeps_going: false };
-    let mut lines = Vec::new();
-    let Ok(_) = campaign.run(&Chance { test, kinds }, |event| {
-        match event {
-            Event::Judged { run, .. } => lines.push(run.report.verdict().name().to_owned()),
-            Event::Refused { verdict, text } => {
-                lines.push(format!("{}: {}", verdict.name(), text.lines().last().unwrap()));
-            }
-            Event::Failed(_, error) => panic!("{error}"),
-            _ => {}
-        }
-        Ok::<_, Infallible>(())
-    });
-    lines
+    events(&campaign, &Chance { test, kinds }, |event| match event {
+        Event::Judged { run, .. } => Some(run.report.verdict().name().to_owned()),
+        Event::Refused { verdict, text } => Some(format!("{}: {}", verdict.name(), text.lines().last().unwrap())),
+        Event::Failed(_, error) => panic!("{error}"),
+        _ => None,
+    })
 }
 
 #[test]
@@ -116,8 +83,7 @@ fn a_written_plan_promises_the_steps_that_it_does_not_make_optional() {
     let verdicts = |pace: serde_json::Value| {
         let fault =
             json!({"kind": "kill", "start_ms": 0, "end_ms": 1, "hosts": ["n1"], "step": "a typo", "pace": pace});
-        let plan = json!({"version": 7, "seed": 0, "duration_ms": 1, "faults": [fault]});
-        verdicts_of_plan(Some(Plan::from_json(&plan.to_string()).unwrap()), "follower", "", &["kill"], &[])
+        verdicts_of_plan(Some(plan_of(0, 1, &json!([fault]))), "follower", "", &["kill"], &[])
     };
     let refusal = "vacuous: If this is intended, add `--accept 'missed-step:a typo'`.";
     assert_eq!(verdicts(json!({})), ["ok", "ok", "ok", "ok", refusal]);

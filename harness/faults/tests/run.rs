@@ -1,14 +1,13 @@
 //! Whole runs, of a server and a client in Python.
 
-use crate::stretch::run_stretching;
+use crate::fixtures::{SET, parse, run_stretching, set};
+use proofmark_faults::internal::{Executor, Jobs, shrink};
 use proofmark_faults::{Error, Plan, Run, Test, Verdict, Watch};
 use proofmark_history::{Limits, Outcome, RecordedHistory};
 use proofmark_scenario::{Fault, FaultKind};
 use std::cell::RefCell;
 use std::fs;
 use std::path::Path;
-
-const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/set.toml");
 
 /// Collects the progress of a run, and may interrupt it.
 #[derive(Default)]
@@ -33,9 +32,19 @@ impl Watch for Observer {
     }
 }
 
+/// Runs each candidate of a shrinker on one test.
+struct Runs(Test);
+
+impl Watch for Runs {}
+
+impl Executor for Runs {
+    fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error> {
+        self.0.run(plan, watch)
+    }
+}
+
 fn test(variables: &[(&str, &str)]) -> Test {
-    let variables: Vec<_> = variables.iter().map(|&(name, value)| (name.into(), value.into())).collect();
-    Test::read(Path::new(FILE), &variables).unwrap()
+    set(variables, &[])
 }
 
 /// Returns a plan with one fault of each kind, 100 ms apart.
@@ -83,9 +92,9 @@ fn a_correct_server_passes_and_its_saved_files_can_be_read() {
 #[test]
 fn a_lagging_replica_may_catch_up_in_a_test_without_faults() {
     needs_python!();
-    let file = fs::read_to_string(FILE).unwrap().replace("[faults]", "[faults]\nkinds = []");
+    let file = SET.replace("[faults]", "[faults]\nkinds = []");
     let (without_poison, _) = file.split_once("[fault.poison]").unwrap();
-    let test = Test::parse(without_poison, Path::new(FILE), &[("flaw".into(), "lags".into())]).unwrap();
+    let test = parse(without_poison, &[("flaw", "lags")]).unwrap();
     let report = run_stretching(&test, test.plan(SEED)).report;
     assert_eq!(report.verdict(), Verdict::Ok, "{report}");
 }
@@ -100,7 +109,7 @@ fn a_lost_write_is_a_violation_whose_plan_shrinks_to_the_kill() {
     assert!(shown.contains(" (client-0 at n1), ok: ") || shown.contains(" (client-1 at n1), ok: "), "{shown}");
     let first = run.report.history().operations().iter().find(|operation| operation.outcome() == Outcome::Ok);
     assert_eq!(first.unwrap().function(), "add");
-    let shrunk = run.shrink(1, &(), |plan| test.run(plan, &()));
+    let shrunk = shrink(run, 1, Jobs::ONE, &Runs(test));
     assert_eq!(shrunk.plan.faults.iter().map(|fault| fault.kind).collect::<Vec<_>>(), [FaultKind::Kill]);
     assert_eq!(shrunk.report.verdict(), Verdict::Violated);
 }
@@ -154,7 +163,7 @@ fn a_node_that_waits_for_a_processor_gets_more_time() {
     impl Watch for Rival<'_> {
         fn progress(&self, text: &str) {
             if text == "waiting for the recovery" {
-                let script = Path::new(FILE).with_file_name("rival.py");
+                let script = crate::fixtures::system("rival.py");
                 let launch = proofmark_faults::process::Launch::new([Path::new("python3"), &script, self.0]);
                 self.1.replace(Some(launch.spawn().unwrap()));
             }
@@ -172,8 +181,7 @@ fn a_node_that_waits_for_a_processor_gets_more_time() {
 #[test]
 fn a_node_that_cannot_start_is_an_error_with_its_log() {
     needs_python!();
-    let text = fs::read_to_string(FILE).unwrap().replace(r#""set.py", "server""#, r#""missing.py", "server""#);
-    let error = Test::parse(&text, Path::new(FILE), &[]).unwrap().run(&plan(&[]), &()).err().unwrap();
+    let error = set(&[], &[(r#""set.py", "server""#, r#""missing.py", "server""#)]).run(&plan(&[]), &()).err().unwrap();
     let shown = error.to_string();
     assert!(shown.starts_with("n1 has ended before the first fault") && shown.contains("missing.py"), "{error}");
     let parent = tempfile::tempdir().unwrap();
@@ -194,8 +202,7 @@ fn a_fault_of_the_user_is_undone_when_the_run_ends_early() {
     needs_python!();
     let directory = tempfile::tempdir().unwrap();
     let undone = directory.path().join("undone");
-    let text = fs::read_to_string(FILE).unwrap().replace(r#""{undo}","#, &format!("'touch', '{}',", undone.display()));
-    let touching = Test::parse(&text, Path::new(FILE), &[]).unwrap();
+    let touching = set(&[], &[(r#""{undo}","#, &format!("'touch', '{}',", undone.display()))]);
     for (observer, verdict) in
         [(Observer::default(), Verdict::Violated), (Observer::interrupting_at("`poison` of"), Verdict::Interrupted)]
     {
@@ -240,11 +247,11 @@ fn a_final_read_may_be_long_and_slower_than_the_timeout() {
 #[test]
 fn traces_have_the_order_of_their_nodes() {
     needs_python!();
-    let nodes = fs::read_to_string(FILE).unwrap().replace("count = 1", "names = ['z', 'a']");
+    let nodes = SET.replace("count = 1", "names = ['z', 'a']");
     for (file, directories) in [("{dir}/trace", &["z", "a"][..]), ("{shared}/trace", &["shared.d"])] {
         let source = format!("{nodes}[trace]\nmodel = 'raft'\nfile = '{file}'\n");
         // The nodes have different sets, and only a linearizable test does not wait for them to converge.
-        let test = Test::parse(&source, Path::new(FILE), &[("linearizable".into(), "true".into())]).unwrap();
+        let test = parse(&source, &[("linearizable", "true")]).unwrap();
         let run = test.run(&plan(&[]), &()).unwrap();
         let names: Vec<_> = run.traces.iter().map(|path| path.parent().unwrap().file_name().unwrap()).collect();
         assert_eq!(names, directories);
@@ -271,7 +278,7 @@ fn without_namespaces_the_other_faults_are_used_and_the_first_line_names_the_res
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod with_machines {
-    use super::{FILE, FaultKind, Path, Test, Verdict, fs, plan, run, run_stretching};
+    use super::{FaultKind, Verdict, plan, run, run_stretching, set};
 
     #[test]
     fn only_a_crash_shows_a_missing_sync_and_the_report_names_the_lost_bytes() {
@@ -308,10 +315,9 @@ mod with_machines {
     #[test]
     fn only_a_minority_is_damaged_and_the_run_goes_on_without_a_node_that_refuses_its_data() {
         needs_python_and_ptrace!();
-        let file = fs::read_to_string(FILE).unwrap().replace("count = 1", "count = 3").replace("100ms", "2s");
         // All three nodes have their own sets, so the history is wrong whatever the faults do.
-        let file = file.replace("[client]", "[node.n1]\nenv = { FLAW = 'checks' }\n[client]");
-        let test = Test::parse(&file, Path::new(FILE), &[("linearizable".into(), "true".into())]).unwrap();
+        let checks = ("[client]", "[node.n1]\nenv = { FLAW = 'checks' }\n[client]");
+        let test = set(&[("linearizable", "true")], &[("count = 1", "count = 3"), ("100ms", "2s"), checks]);
         let mut plan = plan(&[FaultKind::Corruption; 3]);
         plan.faults[1].hosts = vec!["n2".to_owned()];
         plan.faults[2].hosts.push("n3".to_owned());
@@ -329,13 +335,11 @@ mod with_machines {
     #[test]
     fn a_test_can_allow_fewer_damaged_nodes() {
         needs_python_and_ptrace!();
-        let file = fs::read_to_string(FILE).unwrap().replace("count = 1", "count = 5").replace("100ms", "2s");
-        let file = file.replace("[faults]", "[faults]\nmost_damaged = 1");
+        let changes = [("count = 1", "count = 5"), ("100ms", "2s"), ("[faults]", "[faults]\nmost_damaged = 1")];
         let mut plan = plan(&[FaultKind::Corruption]);
         plan.faults[0].hosts = ["n1", "n2", "n3"].map(String::from).into();
         // The nodes have their own sets, so the verdict does not matter.
-        let test = Test::parse(&file, Path::new(FILE), &[("recovery".into(), "2s".into())]).unwrap();
-        let json = test.run(&plan, &()).unwrap().report.json();
+        let json = set(&[("recovery", "2s")], &changes).run(&plan, &()).unwrap().report.json();
         let corruption = &json["faults"][1];
         assert!(corruption["kind"] == "corruption" && corruption["hosts"].as_array().unwrap().len() == 1, "{json}");
     }

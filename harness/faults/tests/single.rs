@@ -1,12 +1,7 @@
 //! Tests of a program that answers requests on its standard input, and that may lose its latest commits.
 
-use proofmark_faults::{Error, Plan, Report, Test, Verdict};
-use std::path::Path;
-
-fn parse(text: &str, variables: &[(&str, &str)]) -> Result<Test, Error> {
-    let variables: Vec<_> = variables.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
-    Test::parse(text, &Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/embedded.toml"), &variables)
-}
+use crate::fixtures::parse;
+use proofmark_faults::{Error, Plan, Report, Verdict};
 
 /// Runs one fault of a kind. Each of the pauses around it waits for an update, however slow the machine is.
 fn run(kind: &str, variables: &[(&str, &str)]) -> Result<Report, Error> {

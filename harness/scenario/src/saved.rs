@@ -5,9 +5,9 @@ mod variation;
 pub use variation::{PIN_SEEDS, describe_variation, variation};
 
 use crate::Plan;
-use std::io::{self, Write};
+use proofmark_base::repeat::test_name;
 use std::path::{Path, PathBuf};
-use std::{env, fs, thread};
+use std::{env, fs};
 
 /// A part of the runs of a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,11 +60,6 @@ impl Requested {
     }
 }
 
-/// Prints a remark at once. The test harness would hold back the output of `eprintln!`.
-pub fn note(text: &str) {
-    _ = writeln!(io::stderr(), "proofmark: {text}");
-}
-
 /// Returns the number in an environment variable, unless that is unset or empty.
 ///
 /// # Errors
@@ -89,7 +84,7 @@ pub fn read(file: &Path) -> Result<String, String> {
 pub fn file_for(plan: &Plan, suffix: &str) -> PathBuf {
     let directory = env::current_dir().unwrap_or_default().join(".proofmark/sim");
     _ = fs::create_dir_all(&directory).and_then(|()| fs::write(directory.join(".gitignore"), "*\n"));
-    let name = format!("{}-{}{suffix}", test().as_deref().unwrap_or("run").replace("::", "-"), plan.seed);
+    let name = format!("{}-{}{suffix}", test_name().as_deref().unwrap_or("run").replace("::", "-"), plan.seed);
     let mut file = directory.join(format!("{name}.json"));
     let mut number = 1;
     while fs::read(&file).is_ok_and(|saved| saved != plan.to_json().as_bytes()) {
@@ -111,13 +106,8 @@ pub fn command(setting: &str) -> String {
     // Cargo passes both on to the test. Without the flags, the replay could lack `tokio_unstable`.
     let flags = env::var("RUSTFLAGS").map_or_default(|flags| format!("RUSTFLAGS={} ", quote(&flags)));
     let package = env::var("CARGO_PKG_NAME").map_or_default(|package| format!(" -p {package}"));
-    let filter = test().map_or_default(|test| format!(" -- --exact {test} --nocapture"));
+    let filter = test_name().map_or_default(|test| format!(" -- --exact {test} --nocapture"));
     format!("{flags}{setting} cargo test{package}{filter}")
-}
-
-/// Returns the name of the running test. The test harness names each thread after its test.
-fn test() -> Option<String> {
-    thread::current().name().filter(|&name| name != "main").map(ToOwned::to_owned)
 }
 
 /// Returns a text as one word of a shell's command. It has quotes even if it needs none.

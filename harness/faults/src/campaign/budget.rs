@@ -1,8 +1,7 @@
 //! Fits the runs of a campaign into its time.
 
-use crate::Test;
-use crate::record::Record;
-use crate::verdict::span;
+use crate::config::Test;
+use crate::record::{Record, span};
 use proofmark_scenario::Plan;
 use std::time::Duration;
 

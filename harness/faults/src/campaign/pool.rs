@@ -1,9 +1,9 @@
 //! Runs plans side by side, each on a thread and a cluster of its own.
 
-use super::SecondChance;
 use super::capacity::{Capacity, Sample};
 use super::processors::Usage;
-use crate::{Error, Run, Watch};
+use crate::error::Error;
+use crate::run::{Run, SecondChance, Watch};
 use proofmark_base::limits::processors;
 use proofmark_history::Limits;
 use proofmark_scenario::Plan;
@@ -33,7 +33,9 @@ pub trait Executor: Watch + Sync {
     fn run(&self, plan: &Plan, watch: &dyn Watch) -> Result<Run, Error>;
 
     /// Returns the bytes of memory that are available, if that is known.
-    fn free_memory(&self) -> Option<u64>;
+    fn free_memory(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// The runs in progress. Dropping it cancels them.
@@ -378,17 +380,13 @@ mod tests {
             while !watch.is_interrupted() {
                 thread::sleep(POLL_INTERVAL);
             }
-            Err(Error::new("cancelled".to_owned()))
-        }
-
-        fn free_memory(&self) -> Option<u64> {
-            None
+            Err(Error::new("cancelled"))
         }
     }
 
     #[test]
     fn a_slow_cluster_does_not_take_the_second_chance_from_a_stuck_one() {
-        let plan = Plan::from_json(r#"{"version": 1, "seed": 0, "duration_ms": 1, "faults": []}"#).unwrap();
+        let plan = Plan::default();
         thread::scope(|scope| {
             let mut pool = Pool::new(scope, &Idle, Jobs::ONE);
             pool.start("slow".to_owned(), plan.clone());

@@ -1,10 +1,10 @@
 //! The promises of a test that some run of a campaign must keep. One run may miss them by chance.
 
+use crate::config::Test;
 use crate::gaps::{INEFFECTIVE_FAULT, MISSED_STEP, NO_LEADER, UNCHECKED_PROGRESS};
-use crate::record::Record;
+use crate::record::{Record, kind};
+use crate::report::Report;
 use crate::steps::{Pattern, waits_for_line};
-use crate::verdict::kind;
-use crate::{Report, Test};
 use proofmark_base::gaps::Gap;
 use proofmark_scenario::run::{ANY_STEP, kind_name};
 use proofmark_scenario::{FaultKind, Plan};

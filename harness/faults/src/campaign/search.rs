@@ -5,9 +5,12 @@ use super::pool::{Executor, Finished, Job, Jobs, Pool};
 use super::promises::Promises;
 use super::summary::Summary;
 use super::triage::{KnownFailures, leave_undecided};
+use crate::config::Test;
+use crate::error::Error;
 use crate::gaps::UNCONFIRMED_VIOLATION;
+use crate::run::Run;
 use crate::verdict::Finding;
-use crate::{Error, Run, Test, Verdict};
+use proofmark_base::Verdict;
 use proofmark_base::gaps::Gap;
 use proofmark_scenario::Plan;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -369,8 +372,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             Err(refusal) if is_news => {
                 self.unconfirmed.extend(gaps.iter().map(Gap::name));
                 leave_undecided(report, &reason);
-                // The reason takes the place of the refusal's first line.
-                report.findings[0].sentences.extend(refusal.text.lines().skip(1).map(str::to_owned));
+                report.findings[0].sentences.extend(refusal.text.lines().map(str::to_owned));
                 self.judge(suspect);
             }
             _ => self.set_aside(suspect, reason),
@@ -403,7 +405,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             let note = "The campaign ended the faults early, for lack of time or to examine another run alone.";
             run.report.record.notes.push(note.to_owned());
         }
-        if clusters > 1 && run.report.rule() == Some("exit") {
+        if clusters > 1 && run.report.is_exit() {
             let note = format!("Up to {clusters} clusters ran at a time. Check that they share no port or file.");
             run.report.record.notes.push(note);
         }
@@ -432,7 +434,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
     fn leave_open(&mut self, mut finished: Finished, reason: String) {
         let has_sign = |run: &Run| {
             let record = &run.report.record;
-            let has_anomaly = record.checked.iter().any(|checked| !checked.anomalies.is_empty());
+            let has_anomaly = !record.checked.anomalies.is_empty();
             let is_stuck = record.is_interrupted && self.budget.is_overdue(record);
             // A run that ends while its final reads lack updates, or during its second chance, is truncated.
             has_anomaly || is_stuck || record.truncated.is_some()

@@ -1,12 +1,12 @@
-//! Shrinks a plan with several clusters.
+//! Shrinks a plan, with one cluster or several.
 //!
 //! The shrinker asks about one candidate at a time. To look ahead, it is replayed with the answers so far, and told that
 //! all other candidates pass. Those run side by side, and a failure cancels the ones that are no longer asked about.
 
 use super::pool::{Executor, Jobs, Pool};
 use super::triage::{comparable_rule, depends_on_load};
-use crate::Run;
-use crate::verdict::seconds;
+use crate::record::seconds;
+use crate::run::Run;
 use proofmark_scenario::Plan;
 use std::thread;
 use std::time::Duration;
@@ -19,25 +19,25 @@ struct Answers {
     passed: Vec<Plan>,
 }
 
-/// Like [`Run::shrink`], with these jobs.
+/// Returns the run with the smallest plan that was seen to break the same rule, which may be this one.
+///
+/// Timing is not repeated, so each candidate gets up to `attempts` runs. Shrinking ends at the first interruption.
 pub fn shrink(run: Run, attempts: u64, jobs: Jobs, executor: &dyn Executor) -> Run {
-    let run_alone = |plan: &Plan| executor.run(plan, executor);
-    if jobs == Jobs::ONE || run.report.rule().is_none() {
-        return run.shrink(attempts, executor, run_alone);
+    if run.report.rule().is_none() {
+        return run;
     }
-
     let smallest = thread::scope(|scope| smallest(&run, attempts, Pool::new(scope, executor, jobs), executor));
     let Some(smallest) = smallest else { return run };
-    if !depends_on_load(&smallest.report) {
+    if jobs == Jobs::ONE || !depends_on_load(&smallest.report) {
         return smallest;
     }
 
     executor.progress("shrinking: repeating the smallest plan alone");
     let repeats = (0..attempts).take_while(|_| !executor.is_interrupted());
-    let mut repeats = repeats.filter_map(|_| run_alone(&smallest.plan).ok());
+    let mut repeats = repeats.filter_map(|_| executor.run(&smallest.plan, executor).ok());
     repeats.find(|repeat| repeat.report.rule() == run.report.rule()).unwrap_or_else(|| {
         executor.progress("shrinking: it did not fail in isolation; starting over with one cluster at a time");
-        run.shrink(attempts, executor, run_alone)
+        shrink(run, attempts, Jobs::ONE, executor)
     })
 }
 
@@ -98,7 +98,7 @@ impl Answers {
 }
 
 /// Returns the start of the messages about a candidate.
-pub(super) fn label(candidate: &Plan, original: &Plan) -> String {
+fn label(candidate: &Plan, original: &Plan) -> String {
     let size = format!("shrinking: {} of {} faults", candidate.faults.len(), original.faults.len());
     if candidate.is_paced() {
         return size;

@@ -1,8 +1,10 @@
 //! Sorts the failures of a campaign: those that load may explain, and those that it has seen before.
 
 use super::pool::Finished;
+use crate::report::Report;
+use crate::run::Run;
 use crate::verdict::{Finding, gaps_of};
-use crate::{Report, Run, Verdict};
+use proofmark_base::Verdict;
 use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
 use proofmark_scenario::run::Rule;
 use proofmark_scenario::search::{Distinct, Signature};
@@ -60,8 +62,7 @@ pub(super) fn depends_on_load(report: &Report) -> bool {
         Verdict::NotRecovered => !record.has_stalled_alone,
         Verdict::Incomplete => record.is_starved || report.progress.starved.is_some(),
         Verdict::Vacuous => !record.bypasses_links && record.accepted.check(&gaps_of(record)).is_ok(),
-        // The kernel kills processes when memory runs out.
-        _ => report.rule() == Some("exit") && record.deaths.iter().all(|death| death.status.contains("SIGKILL")),
+        _ => report.is_exit() && record.deaths.iter().all(|death| death.was_killed),
     }
 }
 

@@ -3,10 +3,9 @@
 //! Such a node has one client, which is no process. A client that misses its timeout is killed, but a node is not,
 //! since that would be a fault. So its late answer is awaited and dropped before it gets another request.
 
-use super::{Pipes, Received, brief, parse_answer};
-use crate::clients::TICK;
-use crate::lock;
-use crate::process::{Log, Process};
+use super::{Pipes, Received, TICK, brief, parse_answer};
+use crate::process::{Log, Process, Streams};
+use proofmark_base::lock;
 use proofmark_history::Outcome;
 use proofmark_scenario::Request;
 use proofmark_scenario::run::Answer;
@@ -51,13 +50,6 @@ struct Dialogue {
 impl NodeStreams {
     pub(crate) fn new(log: &Log, startup: Duration) -> Self {
         Self { latest: Arc::default(), log: log.clone(), startup }
-    }
-
-    /// Takes the pipes of a process that has just started.
-    pub(crate) fn attach(&self, process: &mut Process) -> io::Result<()> {
-        let dialogue = Mutex::new(Dialogue { pipes: Pipes::of(process)?, owes_answer: false });
-        *lock(&self.latest) = Some(Arc::new(Start { dialogue, has_answered: AtomicBool::new(false) }));
-        Ok(())
     }
 
     /// Returns whether the node has answered a request since its latest start.
@@ -155,6 +147,14 @@ impl NodeStreams {
             }
         }
         Ok(Received::Nothing)
+    }
+}
+
+impl Streams for NodeStreams {
+    fn attach(&self, process: &mut Process) -> io::Result<()> {
+        let dialogue = Mutex::new(Dialogue { pipes: Pipes::of(process)?, owes_answer: false });
+        *lock(&self.latest) = Some(Arc::new(Start { dialogue, has_answered: AtomicBool::new(false) }));
+        Ok(())
     }
 }
 

@@ -137,8 +137,8 @@ const DRIFT_INTERVAL: Duration = Duration::from_millis(20);
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
-    use crate::lock;
     use crate::machine::Machine;
+    use proofmark_base::lock;
     use proofmark_scenario::disk::{Durability, Settings};
     use proofmark_scenario::{Plan, Rng};
     use std::io::Read;

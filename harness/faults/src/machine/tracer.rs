@@ -12,10 +12,10 @@ pub(crate) use filter::execute;
 pub(super) use timers::move_timers;
 
 use super::{Machine, State};
-use crate::lock;
 use descriptors::{Descriptors, Step};
 use files::Effect;
 use nix::libc;
+use proofmark_base::lock;
 use proofmark_ptrace::{Event, Registers, Thread, next_event};
 use std::collections::{HashMap, VecDeque};
 use std::sync::mpsc;

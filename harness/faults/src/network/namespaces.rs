@@ -10,8 +10,10 @@ mod switch;
 
 use super::rules::{Effect, FaultId, LinkFault, Links};
 use super::{Carrier, Lack, accepts};
+use crate::helper;
+use crate::namespace;
 use crate::process::{Launch, Log, Process};
-use crate::{helper, lock, namespace};
+use proofmark_base::lock;
 use rustix::process::{getegid, geteuid};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use super::rules::{Effect, FaultId, Link, LinkFault, Links, Rules, Traffic};
 use super::{Carrier, LOOPBACK};
-use crate::lock;
+use proofmark_base::lock;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use socket2::SockRef;
 use std::collections::VecDeque;

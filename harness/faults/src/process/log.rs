@@ -1,6 +1,6 @@
 //! The output of processes, with times and a bounded size.
 
-use crate::lock;
+use proofmark_base::lock;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};

@@ -4,8 +4,8 @@
 //! [`Order`] and writes [`Message`]s.
 
 use super::tree::Tree;
-use crate::lock;
 use nix::sys::signal::SigSet;
+use proofmark_base::lock;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions};
 use serde::{Deserialize, Serialize};

@@ -38,7 +38,7 @@ mod linux {
 
     impl Tree {
         /// Sends a signal to the processes of several trees with no pause between them.
-        pub(in crate::process) fn signal_all(trees: &[Self], signal: Signal) -> bool {
+        pub(crate) fn signal_all(trees: &[Self], signal: Signal) -> bool {
             // The supervisor repeats a kill until no process is left.
             let listing = if signal == Signal::KILL { Listing::quick() } else { Listing::complete() };
             let members: Vec<_> = trees.iter().flat_map(|tree| tree.members(&listing)).collect();
@@ -46,7 +46,7 @@ mod linux {
         }
 
         /// Stops all processes, including those that they start meanwhile, and waits until their threads stand still.
-        pub(in crate::process) fn stop(self) -> bool {
+        pub(crate) fn stop(self) -> bool {
             let (mut signalled, started) = (Vec::new(), Instant::now());
             loop {
                 let mut new = self.members(&Listing::quick());
@@ -63,7 +63,7 @@ mod linux {
         }
 
         /// Returns the threads of all processes.
-        pub(in crate::process) fn threads(self) -> impl Iterator<Item = Task> {
+        pub(crate) fn threads(self) -> impl Iterator<Item = Task> {
             self.members(&Listing::quick()).into_iter().flat_map(threads_of)
         }
 

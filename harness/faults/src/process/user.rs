@@ -3,7 +3,8 @@
 //! A user namespace only shows the command other IDs, so its files and its tracer work as before. Where that is denied,
 //! as in Docker, the command really changes its user, and keeps the capabilities that give it root's files.
 
-use crate::{helper, namespace};
+use crate::helper;
+use crate::namespace;
 use rustix::process::{Gid, Uid, geteuid};
 use rustix::thread::{self, CapabilitiesSecureBits, CapabilitySet};
 use std::os::unix::fs::lchown;

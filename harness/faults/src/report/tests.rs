@@ -1,13 +1,12 @@
 //! Judges records that are written by hand.
 
 use super::Report;
-use crate::Verdict;
-use crate::record::{Death, Delays, HostLog, InjectedFault, LeftOut, Record, StepCounts};
+use crate::record::{Death, HostLog, InjectedFault, LeftOut, Record};
+use proofmark_base::Verdict;
 use proofmark_base::gaps::{Accepted, Spelling};
 use proofmark_history::{Anomaly, CheckResult, HistoryBuilder, Limits, Outcome, Place, Validity, Value};
-use proofmark_scenario::run::{Coverage, Failure, Rule};
+use proofmark_scenario::run::{Failure, Rule};
 use proofmark_scenario::{Fault, FaultKind, Workload, workload};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 fn fault(kind: FaultKind, start_ms: u64, end_ms: u64, had_effect: bool) -> InjectedFault {
@@ -32,41 +31,20 @@ fn record(operations: impl IntoIterator<Item = (i64, &'static str, i64, Outcome)
         clients: vec![("client-0".to_owned(), Some("n1".to_owned())), ("client-1".to_owned(), None)],
         known_nodes: vec![vec!["n1".to_owned()], ["n1", "n2", "n3"].map(String::from).into()],
         history: history.finish(),
-        checked: Ok(CheckResult::valid()),
-        errors: BTreeMap::new(),
         faults: vec![fault(FaultKind::Kill, 100, 200, true)],
-        coverage: Coverage::default(),
         timeout: Duration::from_secs(1),
-        progress: None,
-        faults_start: Duration::ZERO,
         faults_end: Duration::from_millis(200),
         expects_faults: true,
-        unfollowed: Vec::new(),
         accepted: Accepted::new(Spelling::Flag),
-        left_out: Vec::new(),
-        bypasses_links: false,
-        bypasses_disks: false,
-        unrecovered: None,
-        has_stalled_alone: false,
-        delays: Delays::default(),
-        is_starved: false,
-        deaths: Vec::new(),
-        logs: Vec::new(),
-        is_interrupted: false,
-        truncated: None,
-        has_early_anomaly: false,
-        has_only_unfinished_restarts: false,
-        has_found_leader: None,
-        steps: StepCounts::default(),
-        notes: Vec::new(),
+        ..Record::default()
     }
 }
 
-/// Returns a run with a read and a write every 77 ms, in which the writes from 100 to 300 ms are lost.
 fn no_resets() -> Vec<LeftOut> {
     vec![LeftOut { kinds: vec!["reset".to_owned()], reason: "it is a test".to_owned(), remedy: "" }]
 }
 
+/// Returns a run with a read and a write every 77 ms, in which the writes from 100 to 300 ms are lost.
 fn healthy() -> Record {
     let write = |ms| (0, "write", ms, if (100..300).contains(&ms) { Outcome::Info } else { Outcome::Ok });
     record((0..40).flat_map(|turn| [write(77 * turn), (1, "read", 77 * turn, Outcome::Ok)]))
@@ -84,15 +62,15 @@ fn exit_code(change: impl FnOnce(&mut Record)) -> u8 {
 
 #[test]
 fn the_worst_finding_is_the_verdict() {
-    let anomaly = |name| Ok(CheckResult::of(vec![Anomaly::new(name).sentence("It is wrong.", &[3])]));
-    let death = || vec![Death { node: "n1".to_owned(), at: Duration::ZERO, status: "exit status: 1".to_owned() }];
+    let anomaly = |name| CheckResult::of(vec![Anomaly::new(name).sentence("It is wrong.", &[3])]);
+    let death = || vec![Death { node: "n1".to_owned(), at: Duration::ZERO, status: String::new(), was_killed: false }];
     assert_eq!(exit_code(|_| ()), 0);
     assert_eq!(exit_code(|it| it.deaths = death()), 12);
     assert_eq!(exit_code(|it| it.unrecovered = Some(stall(true))), 13);
     assert_eq!(exit_code(|it| it.bypasses_disks = true), 21);
     assert_eq!(exit_code(|it| it.left_out = no_resets()), 20);
     assert_eq!(exit_code(|it| it.truncated = Some(String::new())), 20);
-    assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::undecided(""))), 20);
+    assert_eq!(exit_code(|it| it.checked = CheckResult::undecided("")), 20);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.unrecovered) = (true, Some(stall(true)))), 130);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("not-linearizable"))), 12);
     assert_eq!(exit_code(|it| (it.is_interrupted, it.checked) = (true, anomaly("lost-element"))), 130);
@@ -130,7 +108,7 @@ fn a_run_is_vacuous_only_if_it_tested_nothing() {
     assert_eq!(exit_code(|it| it.faults = vec![idle(300)]), 21);
     assert_eq!(exit_code(|it| it.faults.clear()), 21);
     assert_eq!(exit_code(|it| (it.faults, it.expects_faults) = (Vec::new(), false)), 0);
-    assert_eq!(exit_code(|it| it.checked = Ok(CheckResult::vacuous(""))), 21);
+    assert_eq!(exit_code(|it| it.checked = CheckResult::vacuous("")), 21);
     assert_eq!(exit_code(|it| it.bypasses_links = true), 21);
     let down_until = |end_ms: u64| {
         let outcome = |ms| if (100..end_ms.cast_signed()).contains(&ms) { Outcome::Info } else { Outcome::Ok };
@@ -261,7 +239,7 @@ fn a_loss_is_dated_by_the_first_read_that_shows_it() {
         history.complete(operation, Outcome::Ok, output, at(ms + 1));
     }
     let mut record = Record { history: history.finish(), ..healthy() };
-    record.checked = workload::set().check(&record.history, &Limits::default());
+    record.checked = workload::set().check(&record.history, &Limits::default()).unwrap();
     record.faults.push(fault(FaultKind::Pause, 1_000, 2_000, true));
     let report = Report::new(record);
     assert_eq!((report.rule(), report.json()["findings"][0]["at_ms"].as_u64()), (Some("lost-element"), Some(301)));
@@ -281,7 +259,7 @@ fn two_holders_are_explained_and_drawn() {
     let operations = [(0, "acquire", 77), (1, "acquire", 154), (1, "hold", 231), (0, "hold", 308), (0, "release", 385)];
     let operations = operations.into_iter().chain([(1, "release", 462)]);
     let mut record = record(operations.map(|(client, function, ms)| (client, function, ms, Outcome::Ok)));
-    record.checked = workload::lock().check(&record.history, &Limits::default());
+    record.checked = workload::lock().check(&record.history, &Limits::default()).unwrap();
     let mut report = Report::new(record);
     report.set_repeat("again".to_owned());
     let expected = "\
@@ -303,9 +281,9 @@ The main events before it:
 fn text_of_programs_stays_text_and_a_long_run_has_a_small_page() {
     let markup = "</pre><script>\u{1b}[2J\n".to_owned();
     let mut record =
-        record((0..100_000).map(|ms| (ms % 5, "write", ms, crate::verdict::OUTCOMES[usize::from(ms % 3 == 0)])));
+        record((0..100_000).map(|ms| (ms % 5, "write", ms, crate::record::OUTCOMES[usize::from(ms % 3 == 0)])));
     record.errors = (0..100_000).map(|index| (index, format!("{markup}{index}"))).collect();
-    record.checked = Ok(CheckResult::of(vec![Anomaly::new("stale").sentence(&markup, &[7, 50_000])]));
+    record.checked = CheckResult::of(vec![Anomaly::new("stale").sentence(&markup, &[7, 50_000])]);
     let lines = (0..10_000).map(|ms| (Duration::from_millis(10 * ms), format!("{markup}line {ms}."))).collect();
     record.logs = vec![HostLog { host: markup.clone(), lines, omitted: 0, omitted_after: 0 }];
     (record.name, record.faults[0].fault.hosts) = (markup.clone(), vec![markup]);

@@ -2,11 +2,12 @@
 
 use super::commands::problem_of;
 use super::{Runner, Stop};
-use crate::clients::TICK;
+use crate::client::TICK;
+use crate::error::Error;
 use crate::process::Process;
 use crate::record::StepCounts;
 use crate::steps::{Pattern, Rarity, waits_for_line};
-use crate::{Error, lock};
+use proofmark_base::lock;
 use proofmark_scenario::run::{ANY_STEP, Aliases};
 use proofmark_scenario::{Fault, Rng};
 use std::io::Read;

@@ -1,8 +1,8 @@
 //! Runs the user's commands until they succeed, and the commands of the user's faults one after the other.
 
 use super::{PATIENCE, Runner, Stop};
-use crate::Error;
 use crate::config::CONTROL;
+use crate::error::Error;
 use crate::process::{Launch, Process};
 use proofmark_scenario::FaultKind;
 use std::collections::VecDeque;

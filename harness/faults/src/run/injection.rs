@@ -2,12 +2,13 @@
 
 use super::commands::Repeated;
 use super::{Runner, Stop};
+use crate::cluster::ActiveFault;
 use crate::config::StopMethod;
+use crate::error::Error;
 use crate::machine::Parts;
 use crate::progress::{Progress, healthy_nodes, time_to_notice};
-use crate::record::InjectedFault;
-use crate::verdict::seconds;
-use crate::{ActiveFault, Error, lock};
+use crate::record::{InjectedFault, seconds};
+use proofmark_base::lock;
 use proofmark_scenario::run::describe;
 use proofmark_scenario::{Fault, FaultKind};
 use rustix::process::Signal;

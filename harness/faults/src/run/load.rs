@@ -4,11 +4,10 @@
 //! that the others need, so the longest wait decides.
 
 use super::{Runner, Stop};
-use crate::clients::TICK;
-use crate::lock;
+use crate::client::TICK;
 use crate::process::Threads;
-use crate::record::Delays;
-use crate::verdict::BUSY;
+use crate::record::{BUSY, Delays};
+use proofmark_base::lock;
 use proofmark_scenario::run::Phase;
 use std::collections::BTreeMap;
 use std::thread::sleep;

@@ -1,12 +1,12 @@
 //! The disk and clock faults, and the nodes that stop because of them.
 
 use super::{Runner, Stop};
+use crate::error::Error;
 use crate::gaps::{OUTSIDE_DATA, REFUSED_IO, UNMOVED_TIMER, UNRELIABLE_TRACING};
 use crate::machine::Machine;
-use crate::record::{Death, InjectedFault};
-use crate::verdict::seconds;
-use crate::{Error, lock};
+use crate::record::{Death, InjectedFault, seconds};
 use proofmark_base::gaps::Gap;
+use proofmark_base::lock;
 use proofmark_scenario::{Fault, FaultKind, Moment, Rng};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -97,7 +97,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Returns whether a node that has ended has behaved well, since its disk has failed or its data is damaged.
-    pub(super) fn excuses(&mut self, Death { node, at, status }: &Death) -> bool {
+    pub(super) fn excuses(&mut self, Death { node, at, status, .. }: &Death) -> bool {
         let Some(&(name, machine)) = self.machines(std::slice::from_ref(node)).first() else { return false };
         let stop = format!("{name} stopped at {} ({status})", seconds(*at));
         if machine.has_failed() {

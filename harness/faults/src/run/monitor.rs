@@ -5,10 +5,10 @@
 //! when a run ends, and its verdict comes from the check of the whole history.
 
 use super::{Runner, Stop};
-use crate::lock;
-use crate::record::InjectedFault;
+use crate::record::{InjectedFault, seconds, span};
 use crate::site::Site;
-use crate::verdict::{allow_prefix, seconds, span};
+use crate::verdict::allow_prefix;
+use proofmark_base::lock;
 use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT, Objects, Updates};
 use proofmark_history::{CheckResult, HistoryError, Limits, Operation, Outcome, RecordedHistory};
 use proofmark_scenario::run::{FinalReads, is_update};
@@ -195,7 +195,9 @@ pub(super) fn check(
     limits: &Limits,
 ) -> Result<CheckResult, HistoryError> {
     let checked = site.test.workload.build().check(history, limits)?;
-    Ok(allow_prefix(site, faults, history, checked))
+    let Some(mildest) = site.test.prefix_after else { return Ok(checked) };
+    let stops = site.machines.iter().flat_map(|machine| machine.remarks().ends_after_failure);
+    Ok(allow_prefix(mildest, stops.map(|stop| stop.duration_since(site.started)).collect(), faults, history, checked))
 }
 
 /// The anomalies that a later read can refute.

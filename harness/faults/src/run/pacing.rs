@@ -1,8 +1,9 @@
 //! Moves the clock of a plan: with real time, and ahead of it when the events of a fault have occurred.
 
 use super::{PATIENT_TIMEOUTS, Runner, Stop};
-use crate::clients::TICK;
-use crate::{Schedule, Step, lock};
+use crate::client::TICK;
+use crate::cluster::{Schedule, Step};
+use proofmark_base::lock;
 use proofmark_scenario::Pace;
 use std::thread::sleep;
 use std::time::{Duration, Instant};

@@ -5,9 +5,10 @@
 
 use super::commands::Repeated;
 use super::{PATIENT_TIMEOUTS, Runner, Stop};
+use crate::error::Error;
 use crate::site::Site;
 use crate::verdict::LONG_OUTAGE;
-use crate::{Error, lock};
+use proofmark_base::lock;
 use proofmark_scenario::Fault;
 use std::time::Duration;
 

@@ -3,18 +3,17 @@
 //! Repeating the plan would seldom repeat a rare failure. So the same cluster stays up until the others have ended, and
 //! then gets its whole time again.
 
-use super::{Runner, Stop, Stopwatch};
-use crate::campaign::SecondChance;
-use crate::lock;
-use crate::verdict::seconds;
-use proofmark_scenario::run::{Failure, Phase, Rule};
+use super::{Runner, SecondChance, Stop, Stopwatch};
+use crate::record::seconds;
+use proofmark_base::lock;
+use proofmark_scenario::run::{Failure, Phase};
 use std::time::Duration;
 
 impl Runner<'_> {
     /// Ends a run that has missed the limit of its recovery. A late recovery does not undo that failure.
     pub(super) fn confirm_stall(&mut self, failure: Failure) -> Stop {
         // A request that has never worked makes the run vacuous.
-        if matches!(failure.rule, Rule::Recovery { has_worked: false }) {
+        if failure.rule.has_never_worked() {
             return Stop::Unrecovered(failure);
         }
         match self.take_second_chance() {

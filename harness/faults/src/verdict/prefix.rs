@@ -13,9 +13,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::{seconds, span};
-use crate::record::InjectedFault;
-use crate::site::Site;
+use crate::record::{InjectedFault, seconds, span};
 use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
 use proofmark_history::{Anomaly, CheckResult, Outcome, RecordedHistory, Validity, Value};
 use proofmark_scenario::FaultKind;
@@ -55,15 +53,15 @@ struct Loss {
     survivor: Option<usize>,
 }
 
-/// Takes the result of the workload's checker. If the test promises only a prefix, this judges the losses anew.
+/// Takes the result of the workload's checker, and judges its losses anew. `mildest` is the test's `prefix_after`, and
+/// `stops` are the times at which the node has ended after an error of its disk.
 pub(crate) fn allow_prefix(
-    site: &Site<'_>,
+    mildest: FaultKind,
+    stops: Vec<Duration>,
     faults: &[InjectedFault],
     history: &RecordedHistory,
     checked: CheckResult,
 ) -> CheckResult {
-    let Some(mildest) = site.test.prefix_after else { return checked };
-
     let mut crashes = Vec::new();
     for &InjectedFault { ref fault, start, end, .. } in faults {
         if fault.kind == FaultKind::Crash || fault.kind == mildest {
@@ -72,10 +70,7 @@ pub(crate) fn allow_prefix(
         }
     }
     if mildest == FaultKind::Kill {
-        for stop in site.machines.iter().flat_map(|machine| machine.remarks().ends_after_failure) {
-            let at = stop.duration_since(site.started);
-            crashes.push(Crash { start: at, end: at, kind: FaultKind::Kill });
-        }
+        crashes.extend(stops.into_iter().map(|at| Crash { start: at, end: at, kind: FaultKind::Kill }));
     }
     crashes.sort_by_key(|crash| crash.start);
     check(history, &crashes, checked)

@@ -83,7 +83,8 @@ impl Hints<'_> {
             let initial = self.initial.brief();
             let value = value.brief();
             let at = history.label(reader);
-            let text = format!("The initial value is {initial}. If it should be {value}, as at {at}, use `--initial`.");
+            let advice = "an earlier run may have left it, or `proofmark history` needs `--initial`";
+            let text = format!("The initial value is {initial}. If it should be {value}, as at {at}, {advice}.");
             hints.push(Hint { text, about: reader });
         }
         hints

@@ -1,6 +1,6 @@
 //! Turns the checked history of a run into the reasons why the run is not ok.
 
-use super::{Failure, client_name, client_of};
+use super::Failure;
 use proofmark_history::durability::{DIRTY_READ, LOST_ELEMENT};
 use proofmark_history::{Anomaly, CheckResult, RecordedHistory};
 
@@ -10,8 +10,6 @@ pub struct Evidence<'a> {
     pub history: &'a RecordedHistory,
     /// The result of the workload's checker.
     pub checked: &'a CheckResult,
-    /// Number of clients.
-    pub clients: usize,
     /// The way in which the run has ended.
     pub ending: Ending,
 }
@@ -70,11 +68,7 @@ impl Evidence<'_> {
         {
             return Finding::Incomplete("The last read lacks elements, but it may only be stale.".to_owned());
         }
-        let mut failure = Failure::from(anomaly);
-        for sentence in &mut failure.explanation {
-            *sentence = with_clients(sentence, self.clients);
-        }
-        Finding::Broken(failure)
+        Finding::Broken(anomaly.into())
     }
 }
 
@@ -82,30 +76,5 @@ impl Finding {
     /// Returns the finding that the check of the `history` or the `trace` is undecided.
     pub fn undecided(subject: &str, reason: &str) -> Self {
         Self::Incomplete(format!("The {subject} is undecided. {reason}"))
-    }
-}
-
-/// Adds its client to each process in a text that does not have the client's number.
-fn with_clients(text: &str, clients: usize) -> String {
-    let with_client = |part: &str| {
-        let (digits, rest) = part.split_at(part.find(|it: char| !it.is_ascii_digit()).unwrap_or(part.len()));
-        match digits.parse::<usize>() {
-            Ok(process) if process >= clients => {
-                format!("{digits} ({}){rest}", client_name(client_of(process, clients)))
-            }
-            _ => part.to_owned(),
-        }
-    };
-    let mut parts = text.split(" process ");
-    let first = parts.next().map(str::to_owned);
-    first.into_iter().chain(parts.map(with_client)).collect::<Vec<_>>().join(" process ")
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_later_process_is_shown_with_its_client() {
-        let text = super::with_clients("of process 1, of process 35 and a process", 2);
-        assert_eq!(text, "of process 1, of process 35 (client-1) and a process");
     }
 }

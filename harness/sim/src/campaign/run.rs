@@ -28,6 +28,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// A finished run.
+#[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "these facts are independent")]
 pub(crate) struct Run {
     pub(crate) plan: Plan,
@@ -192,33 +193,7 @@ impl Run {
     }
 
     fn empty(plan: Plan, hosts: Vec<String>) -> Self {
-        Self {
-            plan,
-            hosts,
-            has_clients: false,
-            lacks_observers: false,
-            lacks_faults: false,
-            events: Vec::new(),
-            history: RecordedHistory::default(),
-            errors: Errors::new(),
-            checked: CheckResult::valid(),
-            findings: Vec::new(),
-            failure: None,
-            further_failures: Vec::new(),
-            escape: None,
-            real_log: None,
-            discarded: None,
-            needs_synced_names: false,
-            has_threads: false,
-            is_disturbed: false,
-            may_be_disturbed: false,
-            fired: Vec::new(),
-            killing_stops: Vec::new(),
-            exclusion: None,
-            occasions: BTreeSet::new(),
-            aimed: Vec::new(),
-            trace: CheckedTrace::default(),
-        }
+        Self { plan, hosts, ..Self::default() }
     }
 
     fn execute(simulation: &Simulation, shared: &Shared) -> Self {
@@ -284,7 +259,7 @@ impl Run {
             .trace
             .take()
             .and_then(|check| guard::catch(&self.hosts, || check(&self.events, &mut self.trace)).err());
-        let anomaly = self.check_history(clients, cluster.client_names.len(), ended.is_err());
+        let anomaly = self.check_history(clients, ended.is_err());
         if let Some(reason) = &self.trace.undecided {
             self.findings.push(Finding::undecided("trace", reason));
         }
@@ -304,7 +279,7 @@ impl Run {
     }
 
     /// Checks the history, and returns its first anomaly.
-    fn check_history(&mut self, clients: &Clients, count: usize, has_failed: bool) -> Option<Failure> {
+    fn check_history(&mut self, clients: &Clients, has_failed: bool) -> Option<Failure> {
         let limits = Limits::default().with_threads(NonZero::<usize>::MIN).with_timeout(LONGEST_CHECK);
         match clients.session.borrow().workload().check(&self.history, &limits) {
             Ok(checked) => self.checked = checked,
@@ -312,14 +287,10 @@ impl Run {
         }
         // A stall stays a failure even if its function has never worked. Shrinking shows whether faults are to blame.
         let ending = if has_failed { Ending::Early } else { Ending::Complete };
-        self.findings = Evidence { history: &self.history, checked: &self.checked, clients: count, ending }.findings();
+        self.findings = Evidence { history: &self.history, checked: &self.checked, ending }.findings();
         let Some(Finding::Broken(anomaly)) = self.findings.first() else { return None };
         let mut failure = Failure::from(anomaly.clone());
         failure.explanation.extend_from_slice(&self.checked.notes);
-        for line in &mut failure.explanation {
-            // Only the command `history` has this option.
-            *line = line.replace("use `--initial`", "see whether a `static` has kept it from an earlier run");
-        }
         Some(failure)
     }
 

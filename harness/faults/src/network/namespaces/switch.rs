@@ -2,9 +2,9 @@
 
 use super::connections::{Connections, Segment};
 use super::{device, host};
-use crate::lock;
 use crate::network::rules::{Effect, FaultId, Link, LinkFault, Links, Rules, Traffic};
 use etherparse::Ipv4HeaderSlice;
+use proofmark_base::lock;
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};

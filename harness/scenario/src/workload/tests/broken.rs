@@ -100,7 +100,7 @@ fn verdict(selection: &Selection, flaw: Flaw, seed: u64) -> &'static str {
     let history = session.take_history();
     let Ok(checked) = session.workload().check(&history, &Limits::default()) else { return "error" };
     let ending = stalled.map_or(Ending::Complete, Ending::Stalled);
-    let findings = Evidence { history: &history, checked: &checked, clients: CLIENTS, ending }.findings();
+    let findings = Evidence { history: &history, checked: &checked, ending }.findings();
     match findings.first() {
         Some(Finding::Broken(Failure { rule: Rule::Recovery { .. }, .. })) => "stuck",
         Some(Finding::Broken(_)) => "violated",

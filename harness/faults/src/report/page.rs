@@ -2,12 +2,12 @@
 
 mod logs;
 
-use crate::Verdict;
-use crate::record::Record;
+use crate::record::{self, OUTCOMES, Record, seconds, span};
 use crate::report::{LISTED_ERRORS, Report, describe, first_losses, printable};
-use crate::verdict::{self, Finding, OUTCOMES, seconds, span};
+use crate::verdict::Finding;
 use askama::Template;
 use logs::{Excerpt, Row};
+use proofmark_base::Verdict;
 use proofmark_history::timeline::{self, Axis, Moment, Sample, Span, Style, Timeline};
 use proofmark_history::{Operation, Outcome};
 use proofmark_scenario::{Fault, FaultKind};
@@ -20,7 +20,7 @@ pub(crate) fn html(report: &Report) -> String {
     let finding = report.findings.first();
     let focus = finding.and_then(|it| it.at);
     let shown = finding.filter(|it| !it.operations.is_empty());
-    let checked = record.checked.as_ref().ok().filter(|_| record.history.operations().len() <= EMBEDDED_OPERATIONS);
+    let checked = (record.history.operations().len() <= EMBEDDED_OPERATIONS).then_some(&record.checked);
     let time = |time: Option<Duration>| time.map_or("none".to_owned(), seconds);
     let faults = record.faults.iter().take(MOST_FAULTS).map(|it| {
         let outage = report.availability.outage(it.start, it.end);
@@ -127,9 +127,9 @@ fn violation(report: &Report, finding: &Finding) -> Timeline {
 fn add_faults(timeline: &mut Timeline, record: &Record, shown: &Range<Moment>) {
     let faults = record.faults.iter().filter(|it| moment(it.start) <= shown.end && moment(it.end) >= shown.start);
     let faults: Vec<_> = faults.take(MOST_FAULTS).collect();
-    for kind in faults.iter().map(|it| verdict::kind(&it.fault)).collect::<BTreeSet<_>>() {
+    for kind in faults.iter().map(|it| record::kind(&it.fault)).collect::<BTreeSet<_>>() {
         let lane = timeline.add_lane(kind.clone());
-        for it in faults.iter().filter(|it| verdict::kind(&it.fault) == kind) {
+        for it in faults.iter().filter(|it| record::kind(&it.fault) == kind) {
             let style = if it.had_effect { Style::Fault } else { Style::IdleFault };
             let during = moment(it.start)..moment(it.end);
             timeline.spans.push(Span { lane, during, style, label: victims(&it.fault), tooltip: describe(&it.fault) });

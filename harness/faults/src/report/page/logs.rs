@@ -1,8 +1,7 @@
 //! The excerpts of the hosts' logs on the page of a run. Their size does not depend on that of the logs.
 
-use crate::record::Record;
+use crate::record::{Record, seconds};
 use crate::report::{describe, printable};
-use crate::verdict::seconds;
 use std::ops::Range;
 use std::time::Duration;
 
