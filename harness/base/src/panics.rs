@@ -13,9 +13,6 @@ pub const NO_ABORT: &str = "the process does not abort";
 /// The evidence of any other panic.
 pub const ASSERTIONS: &str = "the case's own assertions hold";
 
-/// All evidence that the check of interleavings knows.
-pub const EVIDENCE: [&str; 6] = [HISTORIES, NO_DEADLOCK, RACES, LEAKS, NO_ABORT, ASSERTIONS];
-
 /// Meaning of a panic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PanicKind {
@@ -25,43 +22,22 @@ pub enum PanicKind {
     Limit,
 }
 
-/// Reports that the model does not explain a history, for this reason.
-///
-/// # Panics
-/// Always, since cases report by panicking.
-pub fn unexplained(why: &str) -> ! {
-    panic!("{UNEXPLAINED}{why}")
-}
-
-/// Reports that the check of a history was inconclusive, for this reason.
-///
-/// # Panics
-/// Always, since cases report by panicking.
-pub fn undecided(why: &str) -> ! {
-    panic!("{UNDECIDED}{why}")
-}
-
 /// Classifies a panic by its message.
 pub fn evidence_of(panic: &str) -> PanicKind {
     let panic = panic.trim_start();
     let begins = |words: &[&str]| words.iter().any(|words| panic.starts_with(words));
-    if begins(&[UNEXPLAINED]) {
-        PanicKind::Wrong(HISTORIES)
-    } else if begins(&["deadlock; threads = ", "deadlock! "]) {
+    if begins(&["deadlock; threads = ", "deadlock! "]) {
         PanicKind::Wrong(NO_DEADLOCK)
     } else if begins(&["Causality violation: "]) {
         PanicKind::Wrong(RACES)
     } else if begins(&["Arc leaked.", "Allocation leaked.", "Messages leaked."]) {
         PanicKind::Wrong(LEAKS)
-    } else if begins(&[UNDECIDED]) || begins(LIMITS) {
+    } else if begins(LIMITS) {
         PanicKind::Limit
     } else {
         PanicKind::Wrong(ASSERTIONS)
     }
 }
-
-const UNEXPLAINED: &str = "the model does not explain this history: ";
-const UNDECIDED: &str = "it is not known whether this history is explained: ";
 
 /// Prefixes of the messages with which explorers report their own limits.
 const LIMITS: &[&str] = &[
@@ -83,10 +59,7 @@ mod tests {
 
     #[test]
     fn every_wording_is_known() {
-        let said = |says: fn()| *std::panic::catch_unwind(says).unwrap_err().downcast::<String>().unwrap();
         for (panic, found) in [
-            (&*said(|| unexplained("a lock has two holders")), PanicKind::Wrong(HISTORIES)),
-            (&*said(|| undecided("the search was given up")), PanicKind::Limit),
             ("deadlock; threads = [(Id(0), Blocked(Location(None)))]", PanicKind::Wrong(NO_DEADLOCK)),
             (
                 "deadlock! blocked tasks: [main-thread(task 0)]\nfailing schedule:\n\"\n91010\n\"",

@@ -1,4 +1,4 @@
-//! The verdict of simulations, fault tests and gaps, with its word and its exit code.
+//! The verdict of simulations, fault tests, links and gaps, with its word and its exit code.
 
 use crate::exit;
 
@@ -13,7 +13,7 @@ pub enum Verdict {
     /// In a fault test, the system worked at some time, but not after the last fault, or a majority of its nodes made
     /// no progress.
     NotRecovered,
-    /// In a fault test, the nodes' trace is no behaviour of its model.
+    /// The code takes a step that its model does not allow.
     Diverged,
     /// A fault test was interrupted, and had broken no rule until then.
     Interrupted,

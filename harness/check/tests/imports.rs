@@ -1,6 +1,6 @@
 //! The groups of modules import each other in one direction: that of the table in `src/lib.rs`.
 //!
-//! The tests of `proofmark-sim` include this file too.
+//! The tests of `proofmark-sim` and `proofmark-conform` include this file too.
 
 use std::fs;
 use std::path::{Path, PathBuf};

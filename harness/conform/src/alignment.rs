@@ -1,7 +1,7 @@
 //! Aligns a run of the code with its model, event by event, for display in the explorer.
 
 use crate::explain::{Call, Step, TakenStep, explain, moments};
-use crate::trace::{AllowedState, Difference};
+use crate::mismatch::{AllowedState, Difference};
 use proofmark_check::internal::compact;
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;

@@ -10,7 +10,7 @@
 //!
 //! A core's types rule out some events. For example, a core whose message type is [`Never`] receives no messages.
 
-use crate::links::CodeMutant;
+use crate::mutant::CodeMutant;
 use proofmark_core::{Core, Effects, Input, Log, MemoryLog, Never, NodeId, Output, Time};
 use proofmark_vocabulary::{
     Bound, Clause, Constant, ConstantError, Constants, Describe, Fault, Message, Model, Scene, Temporal, Value,
@@ -101,10 +101,19 @@ pub type RequestFilter<C> = fn(&C, &<C as Core>::Request) -> bool;
 /// A system as a model.
 pub struct Cluster<S: System> {
     system: S,
-    pub(crate) configs: Vec<<S::Core as Core>::Config>,
-    pub(crate) requests: Vec<(NodeId, <S::Core as Core>::Request)>,
-    pub(crate) at_any_time: Option<RequestFilter<S::Core>>,
-    pub(crate) crashes: u32,
+    pub(crate) setup: Setup<S::Core>,
+}
+
+/// The part of a system that the simulator needs.
+pub struct Setup<C: Core> {
+    /// See [`System::configs`].
+    pub configs: Vec<C::Config>,
+    /// See [`System::requests`].
+    pub requests: Vec<(NodeId, C::Request)>,
+    /// See [`System::at_any_time`].
+    pub at_any_time: Option<RequestFilter<C>>,
+    /// See [`System::crashes`].
+    pub crashes: u32,
 }
 
 /// State of a cluster between two events.
@@ -196,14 +205,14 @@ impl<C: Core> Event<C> {
     }
 
     /// Returns the event that the node handles: the cause of a torn write, or else the event itself.
-    fn trigger(&self) -> &Self {
+    pub(crate) fn trigger(&self) -> &Self {
         match self {
             Event::Torn { cause, .. } => cause.trigger(),
             event => event,
         }
     }
 
-    fn fault(&self) -> Option<Fault> {
+    pub(crate) fn fault(&self) -> Option<Fault> {
         match self {
             Event::Crash(_) | Event::Torn { .. } => Some(Fault::Crash),
             Event::Restart(_) => Some(Fault::Restart),
@@ -235,22 +244,12 @@ impl<S: System> Cluster<S> {
     /// The cluster of a system.
     pub fn of(system: S) -> Self {
         let (configs, requests, crashes) = (system.configs(), system.requests(), system.crashes());
-        let at_any_time = system.at_any_time();
-        Self { system, configs, requests, at_any_time, crashes }
+        Self { setup: Setup { configs, requests, at_any_time: system.at_any_time(), crashes }, system }
     }
 
     /// The system.
     pub fn system(&self) -> &S {
         &self.system
-    }
-
-    /// Returns the requests that the filter accepts now, each with its target node.
-    pub(crate) fn offered<'a>(
-        &'a self,
-        possible: RequestFilter<S::Core>,
-        core: impl Fn(NodeId) -> Option<&'a S::Core>,
-    ) -> impl Iterator<Item = &'a (NodeId, <S::Core as Core>::Request)> {
-        self.requests.iter().filter(move |(to, request)| core(*to).is_some_and(|core| possible(core, request)))
     }
 
     /// Returns the state after an event, or `None` if it cannot happen. Passes each output of the node to `on_output`.
@@ -265,12 +264,12 @@ impl<S: System> Cluster<S> {
         match event {
             Event::Crash(_) => {
                 let up = state.nodes.get(node.index())?.core.is_some();
-                (up && state.crashes < self.crashes).then_some(())?;
+                (up && state.crashes < self.setup.crashes).then_some(())?;
                 Arc::make_mut(&mut after.nodes[node.index()]).stop();
                 after.crashes += 1;
             }
             Event::Torn { cause, kept } => {
-                (state.crashes < self.crashes).then_some(())?;
+                (state.crashes < self.setup.crashes).then_some(())?;
                 let effects = self.take(&mut after, *cause)?;
                 let member = Arc::make_mut(&mut after.nodes[node.index()]);
                 member.disk.extend_from_slice(unsynced(effects)?.get(..kept)?);
@@ -306,7 +305,7 @@ impl<S: System> Cluster<S> {
                         Arc::make_mut(&mut state.network).insert(envelope);
                     }
                 }
-                Output::Reply(_) if self.at_any_time.is_some() => {}
+                Output::Reply(_) if self.setup.at_any_time.is_some() => {}
                 Output::Reply(reply) => {
                     Arc::make_mut(&mut state.replies).insert((node, reply));
                 }
@@ -323,12 +322,12 @@ impl<S: System> Cluster<S> {
     /// Delivers an event to its node, and returns the effects. Returns `None` if the event cannot happen.
     fn take(&self, state: &mut State<S::Core>, event: Event<S::Core>) -> Option<Effects<S::Core>> {
         let node = event.node();
-        let config = self.configs.get(node.index())?;
-        if let (Some(possible), Event::Request(to, request)) = (self.at_any_time, &event) {
-            self.requests.iter().any(|(node, other)| node == to && other == request).then_some(())?;
+        let config = self.setup.configs.get(node.index())?;
+        if let (Some(possible), Event::Request(to, request)) = (self.setup.at_any_time, &event) {
+            self.setup.requests.iter().any(|(node, other)| node == to && other == request).then_some(())?;
             state.node(*to).core.as_ref().filter(|core| possible(core, request))?;
         } else if let Event::Request(to, request) = &event {
-            let remaining = self.requests.get(state.requested..)?;
+            let remaining = self.setup.requests.get(state.requested..)?;
             let left_out = remaining.iter().position(|(node, other)| node == to && other == request)?;
             state.requested += left_out + 1;
         }
@@ -346,6 +345,17 @@ impl<S: System> Cluster<S> {
         let kept = written.map_or(0..0, |records| 0..records.len() + 1);
         let cause = Box::new(cause.clone());
         kept.map(move |kept| Event::Torn { cause: cause.clone(), kept })
+    }
+}
+
+impl<C: Core> Setup<C> {
+    /// Returns the requests that the filter accepts now, each with its target node.
+    pub(crate) fn offered<'a>(
+        &'a self,
+        possible: RequestFilter<C>,
+        core: impl Fn(NodeId) -> Option<&'a C>,
+    ) -> impl Iterator<Item = &'a (NodeId, C::Request)> {
+        self.requests.iter().filter(move |(to, request)| core(*to).is_some_and(|core| possible(core, request)))
     }
 }
 
@@ -405,6 +415,11 @@ impl<R: Clone> Log<R> for FailingDisk<R> {
     }
 }
 
+/// Returns a message between nodes, to be drawn.
+pub(crate) fn arrow<M: Debug>(sent: &Envelope<M>) -> Message {
+    Message { from: sent.from.index(), to: Some(sent.to.index()), text: format!("{:?}", sent.message) }
+}
+
 /// Returns whether `T` is the uninhabited type [`Never`].
 pub(crate) fn is_never<T: 'static>() -> bool {
     TypeId::of::<T>() == TypeId::of::<Never>()
@@ -416,13 +431,13 @@ impl<S: System> Model for Cluster<S> {
 
     fn init_states(&self) -> Vec<State<S::Core>> {
         let mut state = State {
-            nodes: self.configs.iter().map(|_| Arc::new(Member::empty())).collect(),
+            nodes: self.setup.configs.iter().map(|_| Arc::new(Member::empty())).collect(),
             network: Arc::default(),
             requested: 0,
             replies: Arc::default(),
             crashes: 0,
         };
-        for node in (0..).map(NodeId).take(self.configs.len()) {
+        for node in (0..).map(NodeId).take(self.setup.configs.len()) {
             if let Some(started) = self.next_state(&state, Event::Restart(node)) {
                 state = started;
             }
@@ -435,22 +450,22 @@ impl<S: System> Model for Cluster<S> {
         let has_receiver = |envelope: &&Envelope<_>| state.nodes.get(envelope.to.index()).is_some();
         events.extend(state.network.iter().filter(has_receiver).cloned().map(Event::Receive));
         let request_event = |(to, request): &(NodeId, <S::Core as Core>::Request)| Event::Request(*to, request.clone());
-        if let Some(possible) = self.at_any_time {
+        if let Some(possible) = self.setup.at_any_time {
             let core = |node: NodeId| state.nodes.get(node.index())?.core.as_ref();
-            events.extend(self.offered(possible, core).map(request_event));
+            events.extend(self.setup.offered(possible, core).map(request_event));
         } else {
             let next = if self.system.is_simulated() { usize::MAX } else { 1 };
-            events.extend(self.requests.iter().skip(state.requested).take(next).map(request_event));
+            events.extend(self.setup.requests.iter().skip(state.requested).take(next).map(request_event));
         }
         for (node, member) in (0..).map(NodeId).zip(&state.nodes) {
             events.extend(member.timers.iter().map(|timer| Event::Fire(node, timer.clone())));
             if member.core.is_none() {
                 events.push(Event::Restart(node));
-            } else if state.crashes < self.crashes {
+            } else if state.crashes < self.setup.crashes {
                 events.push(Event::Crash(node));
             }
         }
-        if self.system.is_simulated() && state.crashes < self.crashes {
+        if self.system.is_simulated() && state.crashes < self.setup.crashes {
             let torn: Vec<_> = events[first..].iter().flat_map(|event| self.torn_writes(state, event)).collect();
             events.extend(torn);
         }
@@ -495,13 +510,13 @@ impl<S: System> Describe for Cluster<S> {
 
     /// Returns the nodes and, if there are requests, one process for all clients.
     fn processes(&self) -> Vec<String> {
-        let nodes = (0..self.configs.len()).map(|node| format!("node {node}"));
-        nodes.chain((!self.requests.is_empty()).then(|| "clients".into())).collect()
+        let nodes = (0..self.setup.configs.len()).map(|node| format!("node {node}"));
+        nodes.chain((!self.setup.requests.is_empty()).then(|| "clients".into())).collect()
     }
 
     /// Shows a client's request and its reply as part of the node's step.
     fn scene(&self, before: &State<S::Core>, event: &Event<S::Core>, _: &State<S::Core>) -> Scene {
-        let (node, clients) = (event.node().index(), self.configs.len());
+        let (node, clients) = (event.node().index(), self.setup.configs.len());
         let message = |from, to, text: &dyn Debug| Message { from, to: Some(to), text: format!("{text:?}") };
         let mut scene = Scene { fault: event.fault(), ..Scene::at(node) };
         let mut sent = Vec::new();
@@ -515,9 +530,7 @@ impl<S: System> Describe for Cluster<S> {
         }
         scene.received = sent.iter().filter(|message| message.to == Some(clients)).cloned().collect();
         match event.trigger() {
-            Event::Receive(Envelope { from, message: text, .. }) => {
-                scene.received.push(message(from.index(), node, text));
-            }
+            Event::Receive(received) => scene.received.push(arrow(received)),
             Event::Request(_, request) => {
                 let invocation = message(clients, node, request);
                 scene.received.push(invocation.clone());
@@ -537,9 +550,9 @@ impl<S: System> Describe for Cluster<S> {
         let never = [
             ("Receive", is_never::<<S::Core as Core>::Message>()),
             ("Fire", is_never::<<S::Core as Core>::Timer>()),
-            ("Crash", self.crashes == 0),
-            ("Restart", self.crashes == 0),
-            ("Torn", self.crashes == 0 || !self.system.is_simulated() || is_never::<<S::Core as Core>::Record>()),
+            ("Crash", self.setup.crashes == 0),
+            ("Restart", self.setup.crashes == 0),
+            ("Torn", self.setup.crashes == 0 || !self.system.is_simulated() || is_never::<<S::Core as Core>::Record>()),
         ];
         never.into_iter().filter(|(_, never)| *never).map(|(kind, _)| kind).collect()
     }

@@ -31,7 +31,6 @@ pub use stream::{Causality, Events, Ordered, Skipped, Stream};
 use crate::alignment::{AlignedRun, AlignmentVerdict};
 use crate::outcome::Conformance;
 use proofmark_check::text::count;
-use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
 /// A file of a trace.
@@ -69,12 +68,25 @@ pub struct TraceResult {
     pub assumed_steps: Option<BTreeMap<String, u64>>,
     /// Other assumptions of the check, each with the name that accepts it and a clause.
     pub assumptions: Vec<(&'static str, String)>,
+    /// Whether a named guard of the model refuses the event that is not explained.
+    pub is_refused_by_guard: bool,
+    /// Whether the event that is not explained is the start of a node, in a format that tells.
+    pub is_at_start: bool,
 }
 
 impl TraceResult {
     /// Returns the result for a trace that does not have these variables.
     pub const fn new(found: Conformance, missing: Vec<String>) -> Self {
-        Self { found, missing, beside: None, skipped: None, assumed_steps: None, assumptions: Vec::new() }
+        Self {
+            found,
+            missing,
+            beside: None,
+            skipped: None,
+            assumed_steps: None,
+            assumptions: Vec::new(),
+            is_refused_by_guard: false,
+            is_at_start: false,
+        }
     }
 
     /// Returns the assumed steps and the other assumptions, each as a clause.
@@ -131,9 +143,7 @@ impl<'a> Source<'a> {
     pub fn inputs(sources: &[Self]) -> Vec<Input<'a>> {
         sources.iter().map(|source| Input::text(source.name, source.text)).collect()
     }
-}
 
-impl Source<'_> {
     /// Reads inputs into memory, and calls `work` with their texts.
     ///
     /// # Errors
@@ -142,20 +152,6 @@ impl Source<'_> {
         let texts: Vec<_> = inputs.iter().map(Input::read).collect::<Result<_, _>>()?;
         let sources = inputs.iter().zip(&texts).map(|(input, text)| Source { name: input.name(), text });
         Ok(work(&sources.collect::<Vec<_>>()))
-    }
-
-    /// Reads the lines of a file of JSON lines, each with its number. Blank lines are skipped, and so are those for
-    /// which `is_event` is false.
-    ///
-    /// # Errors
-    /// If a line cannot be read, with the field that is wrong.
-    pub fn read<T: DeserializeOwned>(&self, is_event: impl Fn(&str) -> bool) -> Result<Vec<(usize, T)>, FileError> {
-        let mut events = Vec::new();
-        for (at, line) in self.text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty() && is_event(line)) {
-            let event = parse_line(line).map_err(|wrong| wrong.show_from(self.name, at + 1, line))?;
-            events.push((at + 1, event));
-        }
-        Ok(events)
     }
 }
 

@@ -4,8 +4,8 @@ pub use proofmark_base::gaps::{Accepted, Gap, Kind, Refusal, Spelling};
 
 /// The gaps of `history`. Each has the verdict of a history that lacks a required observation.
 pub mod history {
-    use super::{Gap, Kind};
-    use crate::history::Gap as Found;
+    use proofmark_base::gaps::{Gap, Kind};
+    use proofmark_history::Gap as Found;
 
     proofmark_base::gap_kinds! {
         UNREAD_COUNTER = "unread-counter", Incomplete,
@@ -57,9 +57,9 @@ pub mod history {
 
 /// The gaps of `trace`.
 pub mod trace {
-    use super::Gap;
     use crate::external_trace::TraceResult;
-    use crate::outcome::ConformVerdict;
+    use proofmark_base::Verdict;
+    use proofmark_base::gaps::Gap;
     use proofmark_check::text::plural;
 
     proofmark_base::gap_kinds! {
@@ -73,7 +73,7 @@ pub mod trace {
 
     /// Returns the gaps of a trace. It has none unless it conforms.
     pub fn of(result: &TraceResult) -> Vec<Gap> {
-        if result.found.verdict != ConformVerdict::Ok {
+        if result.found.verdict != Verdict::Ok {
             return Vec::new();
         }
         let steps = result.assumed_steps.iter().flatten().map(|(action, &times)| {
@@ -90,8 +90,9 @@ pub mod trace {
 
 /// The gaps of the links of a system.
 pub mod link {
-    use super::Gap;
-    use crate::outcome::{ConformVerdict, Conformance, UNJUDGED};
+    use crate::outcome::{Conformance, UNJUDGED};
+    use proofmark_base::Verdict;
+    use proofmark_base::gaps::Gap;
     use proofmark_check::text::count;
 
     proofmark_base::gap_kinds! {
@@ -111,7 +112,7 @@ pub mod link {
 
     fn unjudged_steps(found: &Conformance, allowed: u64) -> Option<Gap> {
         let unjudged = *found.left_out.get(UNJUDGED)?;
-        if found.verdict != ConformVerdict::Ok || unjudged <= allowed {
+        if found.verdict != Verdict::Ok || unjudged <= allowed {
             return None;
         }
         let (unjudged, all) = (count(unjudged), count(found.steps));

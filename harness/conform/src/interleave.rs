@@ -5,24 +5,20 @@
 //! so a case meets the same histories in the same order in each run. Each case runs in a child process, since an
 //! explorer may abort the process on a failure.
 //!
-//! A case reports a failure by panicking. [`evidence_of`] classifies the message: it comes from an explorer, from
-//! [`unexplained`], or else from an assertion of the case. An unknown message from the sources of loom or shuttle
-//! makes the case *incomplete*.
+//! A case reports a failure by panicking: through [`unexplained`], in an explorer, or in an assertion of its own. An
+//! unknown message from the sources of loom or shuttle makes the case *incomplete*.
 
 mod child;
 mod limits;
 mod origin;
 mod runner;
 
-pub use child::run as run_here;
+pub use child::{run as run_here, undecided, unexplained};
 pub use limits::limits;
 #[doc(inline)]
-pub use proofmark_base::panics::{
-    ASSERTIONS, EVIDENCE, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, PanicKind, RACES, evidence_of, undecided,
-    unexplained,
-};
-pub use runner::RUN_CASE;
-pub use runner::{CaseResult, CaseResults, HistoryError, RecordedHistory, Runner};
+pub use proofmark_base::panics::{ASSERTIONS, HISTORIES, LEAKS, NO_ABORT, NO_DEADLOCK, RACES};
+pub(crate) use runner::verdict_name;
+pub use runner::{CaseResult, CaseResults, HistoryError, RUN_CASE, RecordedHistory, Runner};
 
 use crate::alignment::AlignedRun;
 use foldhash::quality::FixedState;
@@ -184,24 +180,12 @@ struct Counts {
 /// Reads a history.
 type Reader = Box<dyn Fn() -> serde_json::Value + Send>;
 /// Receives a history.
-type OnHistory = Box<dyn Fn(NewHistory) + Send + Sync>;
-
-/// A distinct history, with its number.
-struct NewHistory {
-    history: serde_json::Value,
-    /// Its number.
-    number: u64,
-}
+type OnHistory = Box<dyn Fn(serde_json::Value) + Send + Sync>;
 
 impl Counter {
-    /// Returns a counter at zero.
-    pub fn new() -> Self {
-        Self::default()
-    }
-
     /// Returns a counter that passes the selected history to `on_history`. If the failing history is selected, it
     /// passes the first one.
-    fn selecting(wanted: HistorySelector, on_history: impl Fn(NewHistory) + Send + Sync + 'static) -> Self {
+    fn selecting(wanted: HistorySelector, on_history: impl Fn(serde_json::Value) + Send + Sync + 'static) -> Self {
         Self(Arc::new(Counts { wanted: Some((wanted, Box::new(on_history))), ..Counts::default() }))
     }
 
@@ -234,7 +218,7 @@ impl Counter {
             && wanted.number() == histories.len() as u64
             && let Some(history) = self.now()
         {
-            on_history(NewHistory { history, number: wanted.number() });
+            on_history(history);
         }
         is_new
     }
@@ -245,11 +229,6 @@ impl Counter {
         if !called.contains(function) {
             called.insert(function.to_owned());
         }
-    }
-
-    /// The functions that were called so far.
-    fn functions(&self) -> BTreeSet<String> {
-        lock(&self.0.called).clone()
     }
 
     /// Returns the number of interleavings that have begun.

@@ -12,99 +12,29 @@ mod seeds;
 mod shrink;
 mod tally;
 
+pub use crate::mutant::{CodeMutant, GuardMutation};
 pub use guide::steps_to_kill;
 pub(crate) use guide::{Features, feature, variants};
 pub use proofmark_vocabulary::Link;
 pub use runs::links_of;
-pub(crate) use runs::options;
 pub use runs::{LinkResult, Links, Plan};
-pub(crate) use seeds::in_order;
+pub(crate) use runs::{find_violation, options};
 pub use seeds::judge_seeds;
 pub(crate) use shrink::shrink_events;
 pub(crate) use tally::{Seeds, Shrunk, Tally};
 
 use crate::cluster::{Cluster, Envelope, Event, Member, State, System};
-use crate::history::{
-    Drawing, History, Linearizability, Obstacle, OperationId, Sequential, Stuck, linearize, minimise,
-};
 use crate::interleave::Interleavings;
 use crate::mapping::{Mapping, MessageOf};
-use crate::mismatch::Alternative;
-use crate::trace::{self, LineOf, Recorder, TraceCoverage};
+use crate::mismatch::{FoundDivergence, Mismatch};
+use crate::trace::{self, LineOf, Recorder, TraceCoverage, TraceMismatch};
 use proofmark_core::{Core, NodeId, Output};
-use proofmark_input::names::InputError;
+use proofmark_history::{
+    Drawing, History, Linearizability, Obstacle, OperationId, Sequential, Stuck, linearize, minimise,
+};
 use proofmark_vocabulary::{Catalogued, Temporal, Value};
-use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-
-/// A planted bug in a system's code, with the expected result of each link.
-#[derive(Clone, Copy, Debug)]
-pub struct CodeMutant<B: 'static> {
-    /// The name; a real bug bears the slug of its entry in the list of bugs.
-    pub name: &'static str,
-    /// The bug.
-    pub bug: B,
-    /// The bound at which refinement explores it: the smallest that shows it.
-    pub bound: &'static str,
-    /// The evidence by which each link must report the bug. If a link is listed several times, any of these suffices. A
-    /// link that is not listed must miss the bug.
-    pub expected: &'static [(Link, &'static str)],
-    /// Description of the bug in one sentence, with the source if it is a real one.
-    pub lesson: &'static str,
-}
-
-impl<B: Copy> CodeMutant<B> {
-    /// Returns a mutant at the bound `ci`, which every link must miss. Complete it with [`killed_by`](Self::killed_by)
-    /// and [`lesson`](Self::lesson()).
-    pub const fn new(name: &'static str, bug: B) -> Self {
-        Self { name, bug, bound: "ci", expected: &[], lesson: "" }
-    }
-
-    /// Names the links that must report the bug, each with its evidence.
-    #[must_use]
-    pub const fn killed_by(self, expected: &'static [(Link, &'static str)]) -> Self {
-        Self { expected, ..self }
-    }
-
-    /// Names the smallest bound at which refinement shows the bug, if that is not `ci`.
-    #[must_use]
-    pub const fn at(self, bound: &'static str) -> Self {
-        Self { bound, ..self }
-    }
-
-    /// Describes the bug in one sentence, with the source of a real one.
-    #[must_use]
-    pub const fn lesson(self, lesson: &'static str) -> Self {
-        Self { lesson, ..self }
-    }
-}
-
-/// Returns the bug of the mutant of that name.
-///
-/// # Errors
-/// If there is no such mutant. The message lists the valid names.
-pub(crate) fn planted<B: Copy>(
-    system: &str,
-    mutants: &[CodeMutant<B>],
-    name: Option<&str>,
-) -> Result<Option<B>, InputError> {
-    let Some(name) = name else { return Ok(None) };
-    let found = mutants.iter().find(|mutant| mutant.name == name);
-    let names = mutants.iter().map(|mutant| mutant.name);
-    let found = found.ok_or_else(|| InputError::unknown(&format!("mutant of {system}"), name, names))?;
-    Ok(Some(found.bug))
-}
-
-/// A change that makes a guard of the model wrong.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum GuardMutation {
-    /// The guard is dropped, so the model allows more than the code does.
-    Loosened,
-    /// The guard never holds, so the model allows less than the code does.
-    Tightened,
-}
 
 /// A system whose whole state is mapped to a model. For new code, implement [`Protocol`](crate::steps::Protocol).
 pub trait Linked: System {
@@ -128,11 +58,6 @@ pub trait Linked: System {
 
     /// Returns whether a reply can answer a request. It is matched with the latest such request that is pending.
     fn answers(request: &RequestOf<Self>, reply: &ReplyOf<Self>) -> bool;
-
-    /// Returns whether a run becomes quiescent after the last fault and request. Code with heartbeats does not.
-    fn comes_to_rest() -> bool {
-        true
-    }
 
     /// The constants with which the model's paths are driven on the code, as changes to those of the first bound.
     fn driven() -> Vec<(&'static str, Value)>;
@@ -170,7 +95,7 @@ pub fn claims<S: Linked>(system: &S) -> Vec<Temporal<Cluster<S>>> {
     vec![
         Temporal::run(EXPLAINED, "trace", move |model, states, events| {
             let observation = observe::<S>(model, &mapping, states, events);
-            judge_trace::<S>(&mapping, &observation).map(drop).map_err(|failure| failure.why)
+            judge_trace::<S>(&mapping, &observation).map(drop).map_err(|mismatch| mismatch.why())
         }),
         Temporal::run(LINEARIZABLE, "history", move |model: &Cluster<S>, states, events| {
             let observation = observe::<S>(model, &model.system().mapping(), states, events);
@@ -215,7 +140,8 @@ impl<'a, S: Linked> Observer<'a, S> {
         replies: &[ReplyOf<S>],
     ) {
         self.observation.lines.push(self.recorder.line(event, node, after, sent));
-        if let Some(request) = request_in(event) {
+        // A node was given its request even if it has crashed over it.
+        if let Event::Request(_, request) = event.trigger() {
             let id = self.observation.history.invoke(request.clone());
             self.open.push((request.clone(), id));
         }
@@ -225,15 +151,6 @@ impl<'a, S: Linked> Observer<'a, S> {
                 self.observation.history.respond(id, reply.clone());
             }
         }
-    }
-}
-
-/// The request that a node was given, also if it stopped over it.
-fn request_in<C: Core>(event: &Event<C>) -> Option<&C::Request> {
-    match event {
-        Event::Request(_, request) => Some(request),
-        Event::Torn { cause, .. } => request_in(cause),
-        _ => None,
     }
 }
 
@@ -259,44 +176,21 @@ fn observe<S: Linked>(
     observer.observation
 }
 
-/// A failure that one link found in a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Failure {
-    pub(crate) link: Link,
-    /// The evidence by name.
-    pub(crate) evidence: String,
-    /// Index of the diverging line of the trace; `None` if the run fails as a whole.
-    pub at: Option<usize>,
-    /// The event, in words.
-    pub(crate) event: Option<String>,
-    /// Explanation in terms of the model or the sequential specification.
-    pub(crate) why: String,
-    /// The steps of the model that `why` describes, if any.
-    pub(crate) nearest: Vec<Alternative>,
-    /// Whether the failure is certain. It is not if a search reached its limit.
-    pub(crate) certain: bool,
+/// The reason why no order of a history's operations was found.
+struct NoOrder {
+    why: String,
+    /// Whether there is none. Otherwise the search has reached its limit.
+    certain: bool,
 }
 
 /// Checks that the history is linearizable.
-fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Result<(), Failure> {
-    let failure = |why: String, certain| Failure {
-        link: Link::ClientHistories,
-        evidence: LINEARIZABLE.to_owned(),
-        at: None,
-        event: None,
-        why,
-        nearest: Vec::new(),
-        certain,
+fn judge_history<S: Linked>(service: &S::Service, observation: &Observation<S>) -> Result<(), NoOrder> {
+    let (why, certain) = match linearize(service, &observation.history, BUDGET) {
+        Linearizability::Linearizable(_) => return Ok(()),
+        Linearizability::NotLinearizable { stuck } => (why_not_linearizable(&stuck, &observation.history), true),
+        Linearizability::Unknown => ("the search for an order of the operations reached its limit".to_owned(), false),
     };
-    match linearize(service, &observation.history, BUDGET) {
-        Linearizability::Linearizable(_) => Ok(()),
-        Linearizability::NotLinearizable { stuck } => {
-            Err(failure(why_not_linearizable(&stuck, &observation.history), true))
-        }
-        Linearizability::Unknown => {
-            Err(failure("the search for an order of the operations reached its limit".to_owned(), false))
-        }
-    }
+    Err(NoOrder { why, certain })
 }
 
 /// Draws a minimal violation of linearizability, if there is one.
@@ -322,16 +216,17 @@ pub(crate) fn why_not_linearizable<O: Debug, R: Debug>(stuck: &Stuck, history: &
 }
 
 /// Whether the model explains a trace.
-fn judge_trace<S: Linked>(mapping: &S::Mapping, observation: &Observation<S>) -> Result<TraceCoverage, Failure> {
-    trace::validate(mapping, &observation.lines, &BTreeMap::new()).map_err(|mismatch| Failure {
-        link: Link::TraceValidation,
-        evidence: mismatch.evidence.clone(),
-        at: Some(mismatch.at),
-        event: Some(mismatch.event.clone()),
-        why: mismatch.why(),
-        nearest: mismatch.nearest,
-        certain: mismatch.certain,
-    })
+fn judge_trace<S: Linked>(
+    mapping: &S::Mapping,
+    observation: &Observation<S>,
+) -> Result<TraceCoverage, Box<TraceMismatch>> {
+    trace::validate(mapping, &observation.lines, &BTreeMap::new(), None)
+}
+
+/// Returns the divergence at an event of a trace, without its place.
+fn divergence_of(mismatch: TraceMismatch) -> FoundDivergence {
+    let found = FoundDivergence::new(EXPLAINED, mismatch.event.clone(), mismatch.why());
+    FoundDivergence { evidence: mismatch.evidence, mismatch: Mismatch::Nearest(mismatch.nearest), ..found }
 }
 
 /// Maximum number of configurations in a linearizability check.

@@ -1,15 +1,17 @@
 //! Results of conformance checks.
 
+pub use crate::mismatch::FoundDivergence;
+pub use proofmark_base::Verdict as ConformVerdict;
+
 use crate::counts::Counts;
-use crate::history::Drawing;
 use crate::interleave::{self, CaseResult};
-use crate::links::Link;
-use crate::mismatch::Mismatch;
 use crate::sim::{Fault, FaultCounts};
+use proofmark_base::Verdict;
 use proofmark_check::internal::compact;
 use proofmark_check::text::count;
-use proofmark_check::verdict::{JudgedProperty, Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{LEFT, PENDING};
+use proofmark_check::verdict::{self, JudgedProperty, Judgement, PropertyVerdict};
+use proofmark_check::{Counterexample, LEFT, PENDING};
+use proofmark_vocabulary::Link;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +27,10 @@ pub struct Conformance {
     pub link: Link,
     /// The bug planted in the code, by its mutant's name.
     pub mutant: Option<String>,
-    /// The verdict.
-    pub verdict: ConformVerdict,
+    /// The verdict. It is *diverged* if the model does not allow a step, and *violated* if another property fails. It is
+    /// *vacuous* if some action of the model was never witnessed.
+    #[serde(serialize_with = "interleave::verdict_name")]
+    pub verdict: Verdict,
     /// Number of runs that were checked. It counts the bounds of refinement, the paths of model-driven tests, and the
     /// cases of concurrent code.
     pub runs: usize,
@@ -55,54 +59,6 @@ pub struct Conformance {
     pub seconds: f64,
 }
 
-/// The verdict of a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ConformVerdict {
-    /// Every step is a step of the model, and together they witness all of it.
-    Ok,
-    /// No step diverges, but some action of the model was never witnessed and so is untested.
-    Vacuous,
-    /// A limit was reached.
-    Incomplete,
-    /// Another property of the code is violated.
-    Violated,
-    /// The code takes a step that the model does not allow.
-    Diverged,
-}
-
-/// A divergence of the code from its model.
-#[derive(Clone, Debug, Default, Serialize)]
-pub struct FoundDivergence {
-    /// Location: a bound, a seed, or a line of a trace.
-    pub at: String,
-    /// The seed of the run.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub seed: Option<u64>,
-    /// Whether the run is a guided one, which no seed repeats.
-    #[serde(skip)]
-    pub is_guided: bool,
-    /// The claim that fails.
-    pub property: String,
-    /// The evidence by name, as mutants name it. Refinement gives the claim, and other links give a field of the
-    /// model's state or an action.
-    pub evidence: String,
-    /// ID of the stored counterexample; empty if there is none.
-    pub id: String,
-    /// The event of the code, in words.
-    pub event: Option<String>,
-    /// The reason why the model does not allow the event.
-    pub explanation: Option<String>,
-    /// The facts that `event` and `explanation` put into words.
-    #[serde(skip)]
-    pub mismatch: Mismatch,
-    /// Number of events up to and including the diverging one.
-    pub events: usize,
-    /// Drawing of the client history, if it is not linearizable.
-    #[serde(skip)]
-    pub drawing: Option<Drawing>,
-}
-
 impl Conformance {
     /// Returns a result with the verdict *ok* and no findings.
     pub fn new(system: &str, link: Link, runs: usize, steps: u64) -> Self {
@@ -110,7 +66,7 @@ impl Conformance {
             system: system.to_owned(),
             link,
             mutant: None,
-            verdict: ConformVerdict::Ok,
+            verdict: Verdict::Ok,
             runs,
             steps,
             witnessed: BTreeMap::new(),
@@ -167,15 +123,15 @@ impl Conformance {
         let unwitnessed = if divergence.is_some() { Vec::new() } else { unwitnessed };
         let any = |verdict| judgements.iter().any(|judgement| judgement.verdict == verdict);
         let verdict = if has_diverged {
-            ConformVerdict::Diverged
-        } else if any(Verdict::Violated) {
-            ConformVerdict::Violated
-        } else if any(Verdict::Incomplete) {
-            ConformVerdict::Incomplete
-        } else if any(Verdict::Vacuous) || !unwitnessed.is_empty() || witnessed.is_empty() {
-            ConformVerdict::Vacuous
+            Verdict::Diverged
+        } else if any(verdict::Verdict::Violated) {
+            Verdict::Violated
+        } else if any(verdict::Verdict::Incomplete) {
+            Verdict::Incomplete
+        } else if any(verdict::Verdict::Vacuous) || !unwitnessed.is_empty() || witnessed.is_empty() {
+            Verdict::Vacuous
         } else {
-            ConformVerdict::Ok
+            Verdict::Ok
         };
         let steps = judgements.iter().map(|judgement| judgement.generated).sum();
         Self {
@@ -188,50 +144,31 @@ impl Conformance {
             ..Self::new(system, Link::Refinement, judgements.len(), steps)
         }
     }
-}
 
-impl Conformance {
     /// Combines the results of the cases of concurrent code.
     pub fn of_cases(system: &str, mutant: Option<&str>, cases: Vec<CaseResult>, seconds: f64) -> Self {
-        let wrong = cases.iter().find(|case| case.verdict == ConformVerdict::Diverged);
-        let any = |verdict| cases.iter().any(|case| case.verdict == verdict);
-        let verdict = if wrong.is_some() {
-            ConformVerdict::Diverged
-        } else if any(ConformVerdict::Incomplete) {
-            ConformVerdict::Incomplete
-        } else if any(ConformVerdict::Vacuous) || cases.is_empty() {
-            ConformVerdict::Vacuous
-        } else {
-            ConformVerdict::Ok
-        };
+        let wrong = cases.iter().find(|case| case.verdict == Verdict::Diverged);
+        let verdict = cases.iter().map(|case| case.verdict).min().unwrap_or(Verdict::Vacuous);
         let divergence = wrong.map(|case| {
-            let evidence = case.evidence.clone().unwrap_or_default();
             let interleaving = match case.interleavings {
                 0 => "unknown interleaving".to_owned(),
                 number => format!("interleaving {}", count(number)),
             };
-            FoundDivergence {
-                at: format!("the case {}", case.case),
-                property: evidence.clone(),
-                evidence,
-                event: Some(format!("{interleaving}, by {}", case.explorer.name())),
-                explanation: case.why.clone(),
-                ..FoundDivergence::default()
-            }
+            let event = format!("{interleaving}, by {}", case.explorer.name());
+            let found = FoundDivergence::new(case.evidence.as_deref().unwrap_or_default(), event, case.why.clone());
+            FoundDivergence { at: format!("the case {}", case.case), ..found }
         });
         let interleavings = cases.iter().map(|case| case.interleavings).sum();
         let empty = Self::new(system, Link::Interleavings, cases.len(), interleavings);
         Self { mutant: mutant.map(ToOwned::to_owned), verdict, cases, divergence, seconds, ..empty }
     }
-}
 
-impl Conformance {
     /// Makes the check of interleavings vacuous unless its cases called each of these public functions.
     #[must_use]
     pub fn requiring_calls(mut self, functions: &[&'static str], called: &BTreeSet<String>) -> Self {
         self.unwitnessed = functions.iter().copied().filter(|&function| !called.contains(function)).collect();
-        if self.verdict == ConformVerdict::Ok && !self.unwitnessed.is_empty() {
-            self.verdict = ConformVerdict::Vacuous;
+        if self.verdict == Verdict::Ok && !self.unwitnessed.is_empty() {
+            self.verdict = Verdict::Vacuous;
         }
         self
     }
@@ -252,14 +189,7 @@ fn first_violation(judgement: &Judgement, is_such: impl Fn(&str) -> bool) -> Opt
     let fails = |property: &&JudgedProperty| property.verdict == PropertyVerdict::Violated && is_such(property.kind);
     let property = judgement.properties.iter().find(fails)?;
     let kept = property.counterexample.as_ref()?;
-    Some(FoundDivergence {
-        at: judgement.bound.clone(),
-        property: property.name.clone(),
-        evidence: property.name.clone(),
-        id: kept.id.clone(),
-        event: kept.behaviour.steps.last().and_then(|step| step.action.clone()),
-        explanation: kept.behaviour.explanation.clone(),
-        events: kept.behaviour.steps.len() - 1,
-        ..FoundDivergence::default()
-    })
+    let Counterexample { steps, explanation, .. } = &kept.behaviour;
+    let found = FoundDivergence::new(&property.name, steps.last()?.action.clone(), explanation.clone());
+    Some(FoundDivergence { at: judgement.bound.clone(), id: kept.id.clone(), events: steps.len() - 1, ..found })
 }

@@ -27,7 +27,7 @@ pub(crate) use recovery::RecoveryCheck;
 pub use recovery::{Checkpoint, SAME_RECOVERY, compare_recoveries};
 pub use rng::SimRng;
 
-use crate::cluster::{Cluster, Envelope, Event, Member, System};
+use crate::cluster::{Cluster, Envelope, Event, Member, Setup, System};
 use proofmark_check::counterexample_file::hex;
 use proofmark_core::{Core, NodeId, Time, Wait};
 use schedule::Schedule;
@@ -124,7 +124,7 @@ pub fn run<S: System>(
     see: &mut dyn FnMut(&SimEvent<'_, S::Core>) -> ControlFlow<()>,
 ) -> Summary {
     let mut transcript = Sha256::new();
-    let summary = simulate(cluster, options, &mut |sim_event| {
+    let summary = simulate(&cluster.setup, options, &mut |sim_event| {
         transcript.update(line(sim_event));
         see(sim_event)
     });
@@ -132,22 +132,17 @@ pub fn run<S: System>(
 }
 
 /// Runs a cluster as [`run`] does, but without a fingerprint, which takes a quarter of the time.
-pub(crate) fn simulate<S: System>(
-    cluster: &Cluster<S>,
+pub fn simulate<C: Core>(
+    setup: &Setup<C>,
     options: &Options,
-    see: &mut dyn FnMut(&SimEvent<'_, S::Core>) -> ControlFlow<()>,
+    see: &mut dyn FnMut(&SimEvent<'_, C>) -> ControlFlow<()>,
 ) -> Summary {
-    follow(cluster, options, &Course::of(options.seed), &mut |sim_event, _| see(sim_event))
+    follow(setup, options, &Course::of(options.seed), &mut |sim_event, _| see(sim_event))
 }
 
 /// Runs a cluster as [`simulate`] does, with the forks of a course. `see` also learns whether faults have ended.
-pub(crate) fn follow<S: System>(
-    cluster: &Cluster<S>,
-    options: &Options,
-    course: &Course,
-    see: &mut See<'_, S::Core>,
-) -> Summary {
-    let mut schedule = Schedule::new(cluster, options);
+pub(crate) fn follow<C: Core>(setup: &Setup<C>, options: &Options, course: &Course, see: &mut See<'_, C>) -> Summary {
+    let mut schedule = Schedule::new(setup, options);
     let mut forks = course.forks.iter().peekable();
     let mut events = BTreeMap::new();
     let (mut duration, mut count) = (Duration::ZERO, 0);

@@ -35,10 +35,12 @@ mod shared;
 mod trace;
 
 pub use crate::cluster::Envelope;
+pub use crate::mismatch::TAKES_ALL;
 pub use clients::{ObservedEvent, Run};
 pub use cluster::{Cluster, State};
 pub use event::Event;
 pub use links::links_of;
+pub(crate) use links::links_without_model;
 pub use node::Node;
 pub use plain::{Described, PlainModel};
 pub use runs::{FAULT_FREE_PERIOD, NO_MESSAGE_STORM};
@@ -231,7 +233,5 @@ pub type ModelAction<P> = <<P as Protocol>::Model as Model>::Action;
 /// A message between the nodes of a protocol.
 pub type MessageOf<P> = <<P as Protocol>::Core as Core>::Message;
 
-/// The name of the property that the code can take every step that the model allows.
-pub const TAKES_ALL: &str = "the code can take every step of the model";
 /// The name of the property that every step of the code is one of the model's.
 pub const REFINES: &str = "the code refines the model";

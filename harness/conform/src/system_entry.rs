@@ -45,17 +45,24 @@ impl SystemEntry {
     /// Returns the entry of a protocol's code that is checked step by step.
     #[track_caller]
     pub fn of_protocol<P: Protocol>() -> Self {
+        Self::with_links::<P>(steps::links_of::<P>())
+    }
+
+    /// Returns the same entry as [`Self::of_protocol`], but compiles faster.
+    ///
+    /// # Panics
+    /// Unless the protocol's model has constants. Only then does `check` explore it in place of the links.
+    #[track_caller]
+    pub fn of_protocol_with_constants<P: Protocol>() -> Self {
+        Self::with_links::<P>(steps::links_without_model::<P>())
+    }
+
+    #[track_caller]
+    fn with_links<P: Protocol>(links: Box<dyn Links>) -> Self {
         let cluster = cluster_entry(P::NAME, P::ABOUT, (P::constants(), P::bounds()), P::MUTANTS, |constants, bug| {
             Ok(Box::new(Arc::new(steps::Cluster::of(P::new(constants, bug)?))))
         });
-        Self {
-            name: P::NAME,
-            about: P::ABOUT,
-            cluster,
-            links: steps::links_of::<P>(),
-            interleavings: None,
-            accepted_gaps: P::ACCEPTED_GAPS,
-        }
+        Self { name: P::NAME, about: P::ABOUT, cluster, links, interleavings: None, accepted_gaps: P::ACCEPTED_GAPS }
     }
 
     /// The links that it has, in order.

@@ -18,9 +18,10 @@
 mod read;
 mod validate;
 
-pub use read::{header, in_header, read};
-pub(crate) use read::{read_lines, settings};
-pub use validate::{AllowedState, Difference, ExplainedEvent, TraceCoverage, TraceMismatch, explain, validate};
+pub use crate::mismatch::{AllowedState, Difference};
+pub use read::{header, in_header};
+pub(crate) use read::{read, read_lines, settings};
+pub(crate) use validate::{TraceCoverage, TraceMismatch, validate};
 
 use crate::cluster::{Envelope, Event, Member};
 use crate::mapping::{Field, Mapping, MessageOf, SpecState, initial};
@@ -59,7 +60,7 @@ impl Header {
 /// One event at one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, bound(serialize = "I: Serialize", deserialize = "I: Deserialize<'de>"))]
-pub struct Line<C: Core, I> {
+pub(crate) struct Line<C: Core, I> {
     /// The node at which the event happened.
     pub node: NodeId,
     /// Number of events that the node had recorded before.
@@ -75,7 +76,7 @@ pub struct Line<C: Core, I> {
 /// The fields of one instance that a node determines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct OfInstance<I> {
+pub(crate) struct OfInstance<I> {
     /// The instance.
     pub instance: I,
     /// The fields of the model's state.
@@ -98,10 +99,10 @@ struct End {
 }
 
 /// A line of a mapping's code.
-pub type LineOf<M> = Line<<M as Mapping>::Core, <M as Mapping>::Instance>;
+pub(crate) type LineOf<M> = Line<<M as Mapping>::Core, <M as Mapping>::Instance>;
 
 /// Converts the events of one or several nodes into lines of a trace.
-pub struct Recorder<'a, M: Mapping> {
+pub(crate) struct Recorder<'a, M: Mapping> {
     mapping: &'a M,
     /// State of each instance with only the messages that were sent.
     said: BTreeMap<M::Instance, SpecState<M>>,
@@ -110,12 +111,12 @@ pub struct Recorder<'a, M: Mapping> {
 
 impl<'a, M: Mapping> Recorder<'a, M> {
     /// Returns a recorder for a new run.
-    pub const fn new(mapping: &'a M) -> Self {
+    pub(crate) const fn new(mapping: &'a M) -> Self {
         Self { mapping, said: BTreeMap::new(), seqs: BTreeMap::new() }
     }
 
     /// The line of an event that left `node` as `after` and made it send `sent`.
-    pub fn line(
+    pub(crate) fn line(
         &mut self,
         event: &Event<M::Core>,
         node: NodeId,
@@ -177,7 +178,7 @@ fn named<M: Mapping>(
 }
 
 /// The whole text of a trace.
-pub fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> String {
+pub(crate) fn write<C: Core, I: Serialize>(header: &Header, lines: &[Line<C, I>]) -> String {
     let nodes = compact::collect(lines.iter().map(|line| (line.node, line.seq + 1)));
     write_lines(header, lines, nodes)
 }
@@ -212,7 +213,7 @@ pub fn footer(text: &str, nodes: BTreeMap<NodeId, u64>) -> String {
 
 /// The events of a trace, and how many each node has recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trace<C: Core, I> {
+pub(crate) struct Trace<C: Core, I> {
     /// The events, in the order of the file.
     pub lines: Vec<Line<C, I>>,
     /// Number of events that each node recorded, including lost ones.
@@ -220,7 +221,7 @@ pub struct Trace<C: Core, I> {
 }
 
 /// A trace of a mapping's code.
-pub type TraceOf<M> = Trace<<M as Mapping>::Core, <M as Mapping>::Instance>;
+pub(crate) type TraceOf<M> = Trace<<M as Mapping>::Core, <M as Mapping>::Instance>;
 
 /// The sum of the hashes of the lines, byte by byte with carry: their order is no part of it.
 fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {

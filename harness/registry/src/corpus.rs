@@ -61,9 +61,7 @@ pub fn judge(registry: &Registry, path: &Path) -> Result<PinnedResult, FileError
         return match verdict {
             ConformVerdict::Ok => Ok(PinnedResult::Holds),
             ConformVerdict::Vacuous | ConformVerdict::Incomplete => Err(refused(InputError::new(reason))),
-            ConformVerdict::Violated | ConformVerdict::Diverged => {
-                Ok(PinnedResult::Fails { property: saved.property, kind: saved.kind, why: Some(reason) })
-            }
+            _ => Ok(PinnedResult::Fails { property: saved.property, kind: saved.kind, why: Some(reason) }),
         };
     }
     match pin::judge(registry, &saved, &case).map_err(refused)? {

@@ -61,6 +61,30 @@ pub enum MutantVerdict {
     Incomplete,
 }
 
+impl MutantResult {
+    /// Returns the result of a link without its details. The verdict is foreseen if it is *killed* and the mutant names
+    /// evidence for the link, or *survived* and it names none.
+    fn new((target, link): (&str, Link), mutant: &MutantEntry, bound: String, verdict: MutantVerdict) -> Self {
+        let evidence = mutant.evidence(link);
+        Self {
+            target: target.to_owned(),
+            mutant: mutant.name.to_owned(),
+            guard: None,
+            link,
+            property: evidence.join(" or "),
+            lesson: mutant.lesson.to_owned(),
+            bound,
+            verdict,
+            foreseen: verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed },
+            by: None,
+            events: None,
+            seeds: Vec::new(),
+            interleavings: None,
+            seconds: 0.0,
+        }
+    }
+}
+
 /// Returns the model with the planted bug, at the mutant's bound.
 ///
 /// # Errors
@@ -117,22 +141,8 @@ pub fn judge(
             None => return Ok(None),
         },
     };
-    Ok(Some(MutantResult {
-        target: entry.target.0.to_owned(),
-        mutant: mutant.name.to_owned(),
-        guard: None,
-        link: entry.target.1,
-        property: evidence.join(" or "),
-        lesson: mutant.lesson.to_owned(),
-        bound: case.bound.name.to_owned(),
-        verdict,
-        foreseen: is_expected(verdict, &evidence),
-        by,
-        events,
-        seeds: Vec::new(),
-        interleavings: None,
-        seconds: started.elapsed().as_secs_f64(),
-    }))
+    let result = MutantResult::new(entry.target, mutant, case.bound.name.to_owned(), verdict);
+    Ok(Some(MutantResult { by, events, seconds: started.elapsed().as_secs_f64(), ..result }))
 }
 
 /// Searches for a failure of the evidence.
@@ -154,12 +164,6 @@ fn search(case: &Case, evidence: &[&str], options: &Options, watch: &dyn Watch) 
         return Ok(reduced);
     }
     case.subject.check(&selected, options, watch)
-}
-
-/// Returns whether a verdict is the expected one: killed if the mutant names evidence for the link, and survived
-/// otherwise.
-fn is_expected(verdict: MutantVerdict, evidence: &[&str]) -> bool {
-    verdict == if evidence.is_empty() { MutantVerdict::Survived } else { MutantVerdict::Killed }
 }
 
 /// Judges a mutant of a system's code by its links that use simulated runs or model-driven tests. Returns `None` if the
@@ -307,30 +311,15 @@ pub fn judge_guard(
         GuardMutation::Tightened => ("tightened", "the checks detect a model that allows too little"),
     };
     let required = (wrong == GuardMutation::Tightened || !noticed).then_some(detecting_link(wrong));
+    let expected = required.map(|link| (link, "any divergence")).into_iter().collect();
+    let mutant = MutantEntry { name: word, bound: "all of `ci`", expected, lesson };
     let result = |found: Conformance| {
-        let by = found.divergence.as_ref().map(|divergence| divergence.evidence.clone());
-        let verdict = match by {
-            Some(_) => MutantVerdict::Killed,
-            None if found.verdict == ConformVerdict::Incomplete => MutantVerdict::Incomplete,
-            None => MutantVerdict::Survived,
-        };
-        let is_required = required == Some(found.link);
-        MutantResult {
-            target: found.system.clone(),
-            mutant: format!("{word}-{}", guard.1),
-            guard: Some(wrong),
-            link: found.link,
-            property: if is_required { "any divergence".to_owned() } else { String::new() },
-            lesson: lesson.to_owned(),
-            bound: "all of `ci`".to_owned(),
-            verdict,
-            foreseen: verdict == MutantVerdict::Killed || !is_required && verdict == MutantVerdict::Survived,
-            by,
-            events: found.divergence.as_ref().map(|divergence| divergence.events),
-            seeds: Vec::new(),
-            interleavings: None,
-            seconds: found.seconds,
+        let mut result = of_link(&mutant, &found, mutant.bound.to_owned());
+        // Any link may kill it, with any evidence.
+        if result.by.is_some() {
+            (result.verdict, result.foreseen) = (MutantVerdict::Killed, true);
         }
+        MutantResult { mutant: format!("{word}-{}", guard.1), guard: Some(wrong), ..result }
     };
     Ok(Some(found.into_iter().map(result).collect()))
 }
@@ -344,22 +333,9 @@ pub(crate) fn of_link(mutant: &MutantEntry, found: &Conformance, place: String) 
         None if found.verdict == ConformVerdict::Incomplete => MutantVerdict::Incomplete,
         None => MutantVerdict::Survived,
     };
-    MutantResult {
-        target: found.system.clone(),
-        mutant: mutant.name.to_owned(),
-        guard: None,
-        link: found.link,
-        property: evidence.join(" or "),
-        lesson: mutant.lesson.to_owned(),
-        bound: place,
-        verdict,
-        foreseen: is_expected(verdict, &evidence),
-        by,
-        events: found.divergence.as_ref().map(|divergence| divergence.events),
-        seeds: Vec::new(),
-        interleavings: None,
-        seconds: found.seconds,
-    }
+    let events = found.divergence.as_ref().map(|divergence| divergence.events);
+    let result = MutantResult::new((&found.system, found.link), mutant, place, verdict);
+    MutantResult { by, events, seconds: found.seconds, ..result }
 }
 
 /// Maximum number of seeds in a repetition.

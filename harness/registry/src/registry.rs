@@ -7,14 +7,14 @@ use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
 use proofmark_conform::external_trace::{Event, Format, GeneralFormat, Line, Traces, header};
 use proofmark_conform::internal::SystemEntry;
 use proofmark_conform::links::Linked;
-use proofmark_conform::steps::Protocol;
+use proofmark_conform::steps::{Protocol, bound};
 use proofmark_engine::driver::Driver;
 use proofmark_engine::internal::link;
 use proofmark_engine::internal::store::is_valid_name;
 use proofmark_row::ModelEntry;
 use proofmark_row::internal::Story;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Profile, PropertySet, Value, refuse_described,
+    Bound, Catalogued, Checkable, Constant, Constants, Describe, Plain, Value, refuse_described,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -226,18 +226,9 @@ impl Registry {
 
     /// Adds a model with the single bound `ci`.
     fn single(self, mut entry: ModelEntry, constants: Vec<(Constant, Value)>) -> Self {
-        let ci = Bound {
-            name: "ci",
-            about: "the default bound",
-            profile: Profile::Ci,
-            constants: constants.iter().map(|(constant, value)| (constant.name, value.clone())).collect(),
-            properties: PropertySet::All,
-            expected: &[],
-            counts: None,
-            keeps_fingerprints: false,
-        };
+        let values = constants.iter().map(|(constant, value)| (constant.name, value.clone())).collect();
+        entry.bounds = vec![Bound { constants: values, ..bound("ci", "the default bound", &[]) }];
         entry.constants = constants.into_iter().map(|(constant, _)| constant).collect();
-        entry.bounds = vec![ci];
         self.model_entry(entry)
     }
 

@@ -25,7 +25,7 @@ pub fn open(files: &[impl AsRef<Path>]) -> Result<Vec<Input<'static>>, FileError
 /// Returns a model with the constants that the header of the first input has for it. `set` overrides them.
 ///
 /// # Errors
-/// If the input cannot be read, or the model does not have these constants, or no such bound or mutant.
+/// If the model does not have these constants, or no such bound or mutant.
 pub fn case_for(
     inputs: &[Input<'_>],
     row: &ModelEntry,
@@ -33,9 +33,9 @@ pub fn case_for(
     set: &[(String, String)],
     mutant: Option<&str>,
 ) -> Result<Case, InputError> {
-    let header = inputs.first().map(external_trace::header_of).transpose();
-    let header = header.map_err(|error| InputError::new(error.to_string().trim_start_matches("error: ")))?;
-    let header = header.flatten().filter(|header| header.model.as_deref() == Some(row.name));
+    // The check reports an input that cannot be read.
+    let header = inputs.first().and_then(|input| external_trace::header_of(input).ok()?);
+    let header = header.filter(|header| header.model.as_deref() == Some(row.name));
     let constants = header.map_or_default(|header| header.set());
     row.case(bound, &[&constants, set].concat(), mutant)
 }

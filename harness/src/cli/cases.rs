@@ -4,7 +4,7 @@ use super::conform::{Planned, show_field, style_of};
 use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, plain};
 use super::session::Session;
-use super::{CommandResult, Failure, exit, interrupt, panics};
+use super::{CommandResult, Failure, interrupt, panics};
 use crate::report::format::{self, count, duration, interleavings, plural};
 use proofmark_conform::interleave::{
     self, Case, CaseResult, CaseResults, HistorySelector, Interleavings, RUN_CASE, Runner,
@@ -46,11 +46,7 @@ pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> CommandRe
         return Err(InputError::unknown(&what, case, cases.iter().map(|known| known.name)).into());
     }
     mutant.map(|mutant| system.cluster.mutant(mutant)).transpose()?;
-    interleave::run_here(interleavings, case, mutant, wanted, |is_wrong| match is_wrong {
-        Some(false) => exit::OK,
-        Some(true) => exit::DIVERGED,
-        None => exit::INCOMPLETE,
-    })
+    interleave::run_here(interleavings, case, mutant, wanted)
 }
 
 /// A system has no concurrent code.

@@ -536,7 +536,7 @@ pub(super) fn style_of(verdict: ConformVerdict) -> Style {
     match verdict {
         ConformVerdict::Ok => GOOD,
         ConformVerdict::Vacuous | ConformVerdict::Incomplete => DOUBT,
-        ConformVerdict::Violated | ConformVerdict::Diverged => BAD,
+        _ => BAD,
     }
 }
 
@@ -559,11 +559,7 @@ pub(super) fn details(out: &mut Output, found: &Conformance) {
 
 pub(super) fn code_of(verdict: ConformVerdict) -> u8 {
     match verdict {
-        ConformVerdict::Ok => exit::OK,
-        ConformVerdict::Vacuous => exit::VACUOUS,
         ConformVerdict::Incomplete if interrupt::requested() => exit::stopped(),
-        ConformVerdict::Incomplete => exit::INCOMPLETE,
-        ConformVerdict::Violated => exit::SAFETY,
-        ConformVerdict::Diverged => exit::DIVERGED,
+        verdict => verdict.exit_code(),
     }
 }

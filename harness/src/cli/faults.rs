@@ -352,9 +352,7 @@ fn check_traces(registry: &Registry, model: &str, files: &[PathBuf], accepted: &
         Ok((ConformVerdict::Vacuous, _)) => {
             (Validity::Undecided, format!("The nodes' traces have no step of {model}."))
         }
-        Ok((ConformVerdict::Incomplete, _)) => {
-            (Validity::Undecided, format!("The check of the nodes' traces is incomplete. {more}"))
-        }
+        Ok(_) => (Validity::Undecided, format!("The check of the nodes' traces is incomplete. {more}")),
         Err(Failure::Usage(error) | Failure::Internal(error) | Failure::Lost(error)) => {
             (Validity::Undecided, format!("The nodes' traces could not be checked: {error}"))
         }

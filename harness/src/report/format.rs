@@ -65,18 +65,16 @@ pub(crate) const fn property(verdict: PropertyVerdict) -> &'static str {
 }
 
 /// Returns the verdict of a link.
-pub const fn conformance(verdict: ConformVerdict) -> &'static str {
+pub fn conformance(verdict: ConformVerdict) -> &'static str {
     match verdict {
         ConformVerdict::Ok => "conforms",
-        ConformVerdict::Vacuous => "vacuous",
-        ConformVerdict::Incomplete => "incomplete",
-        ConformVerdict::Violated => "violated",
         ConformVerdict::Diverged => "diverges",
+        verdict => verdict.name(),
     }
 }
 
 /// Returns the verdict of a case of concurrent code.
-pub const fn case(verdict: ConformVerdict) -> &'static str {
+pub fn case(verdict: ConformVerdict) -> &'static str {
     match verdict {
         ConformVerdict::Ok => "ok",
         other => conformance(other),

@@ -10,7 +10,7 @@ use super::recorded::{parse, variant_name};
 use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, variables, variables_of_first_states};
 use super::{Causality, Event, FileError, GeneralFormat, Input, Ordered, Stream, TraceResult, tla};
 use crate::action_name::{kind_of, same_words};
-use crate::trace::Difference;
+use crate::mismatch::Difference;
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Describe, Value};

@@ -20,7 +20,8 @@ use super::shown::beside;
 use super::{FileError, Input, Place, TraceResult};
 use crate::links::Link;
 use crate::mismatch::{Alternative, Mismatch};
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::outcome::{Conformance, FoundDivergence};
+use proofmark_base::Verdict;
 use proofmark_check::AnyModel;
 use proofmark_check::distinct::Distinct;
 use proofmark_vocabulary::{Model, Value};
@@ -54,7 +55,7 @@ pub(super) struct Attempt<'a> {
 /// The event at which a search ended.
 pub(super) struct Failure {
     place: Place,
-    pub(super) verdict: ConformVerdict,
+    pub(super) verdict: Verdict,
     pub(super) why: String,
     /// The step that `why` describes, if it describes one.
     nearest: Option<Alternative>,
@@ -109,7 +110,7 @@ impl<'a> Attempt<'a> {
                      --max-states, or record more actions and variables"
                 )),
             };
-            let verdict = if undecided.is_some() { ConformVerdict::Incomplete } else { ConformVerdict::Diverged };
+            let verdict = if undecided.is_some() { Verdict::Incomplete } else { Verdict::Diverged };
             let (why, nearest) = if let Some(why) = undecided {
                 (why, None)
             } else {
@@ -132,13 +133,13 @@ impl<'a> Attempt<'a> {
     pub(super) fn or(self, other: Self) -> Self {
         let rank = |attempt: &Self| {
             let verdict = attempt.failure.as_ref().map(|failure| failure.verdict);
-            (verdict.is_none(), attempt.explained, verdict == Some(ConformVerdict::Diverged))
+            (verdict.is_none(), attempt.explained, verdict == Some(Verdict::Diverged))
         };
         let (mut better, worse) = if rank(&other) > rank(&self) { (other, self) } else { (self, other) };
         if let Some(failure) = better.failure.as_mut().filter(|failure| !failure.is_truncated)
             && worse.failure.is_some_and(|failure| failure.is_truncated)
         {
-            (failure.verdict, failure.is_truncated) = (ConformVerdict::Incomplete, true);
+            (failure.verdict, failure.is_truncated) = (Verdict::Incomplete, true);
             let remark = "with another numbering of the names, the search reached its limit";
             failure.why = format!("{}; {remark}", failure.why);
             if let Some(nearest) = &mut failure.nearest {
@@ -163,21 +164,19 @@ impl<'a> Attempt<'a> {
             found.verdict = failure.verdict;
             found.divergence = Some(FoundDivergence {
                 at: failure.place.in_inputs(inputs),
-                property: "every event is explained".to_owned(),
                 evidence: event.action().unwrap_or("state").to_owned(),
-                event: Some(event.to_string()),
-                explanation: Some(failure.why.clone()),
                 mismatch: Mismatch::Nearest(failure.nearest.iter().cloned().collect()),
                 events: explained,
-                ..FoundDivergence::default()
+                ..FoundDivergence::new("every event is explained", event.to_string(), failure.why.clone())
             });
         }
         found.witnessed = tally.witnessed;
-        if found.verdict == ConformVerdict::Ok && found.witnessed.is_empty() && tally.assumed.is_empty() {
-            found.verdict = ConformVerdict::Vacuous;
+        if found.verdict == Verdict::Ok && found.witnessed.is_empty() && tally.assumed.is_empty() {
+            found.verdict = Verdict::Vacuous;
         }
         let missing = variables(search.model()).into_iter().filter(|variable| !recorded.contains(variable));
         let mut followed = TraceResult::new(found, missing.collect());
+        followed.is_refused_by_guard = failure.is_some() && !search.nearest().disabled.is_empty();
         followed.assumed_steps = Some(tally.assumed);
         followed.beside = Some(beside(&search, nodes, failure.as_ref()));
         followed

@@ -3,7 +3,7 @@
 use super::event::{Event, in_words};
 use super::search::{Failure, Observation, Search, initial_value, value};
 use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::internal::compact;
 use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ pub(super) fn beside(search: &Search<'_>, nodes: &[Value], failure: Option<&Fail
     let mut verdict = AlignmentVerdict::Explained;
     if let (Some(failure), Some(event)) = (failure, search.latest_event()) {
         verdict = match failure.verdict {
-            ConformVerdict::Diverged => AlignmentVerdict::Diverges(events.len(), failure.why.clone()),
+            Verdict::Diverged => AlignmentVerdict::Diverges(events.len(), failure.why.clone()),
             _ => AlignmentVerdict::Undecided(Some(events.len()), failure.why.clone()),
         };
         events.push(show(event, Vec::new(), None, search.nearest().allowed.iter().cloned().collect()));

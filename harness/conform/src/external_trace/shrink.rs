@@ -1,7 +1,7 @@
 //! Shortens a trace that a model does not explain.
 
 use super::{FileError, Source, TraceResult};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::shrink::{self, Attempt, Schedule};
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,7 @@ pub fn shrink(
     let started = Instant::now();
     let text = |lines: &[&str]| [&[header], lines].concat().join("\n") + "\n";
     let evidence = |followed: TraceResult| {
-        let divergence = followed.found.divergence.filter(|_| followed.found.verdict == ConformVerdict::Diverged);
+        let divergence = followed.found.divergence.filter(|_| followed.found.verdict == Verdict::Diverged);
         divergence.map(|divergence| (divergence.evidence, divergence.event, divergence.explanation))
     };
     let Some(expected) = evidence(judge(sources)?) else { return Ok(None) };

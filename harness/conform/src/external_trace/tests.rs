@@ -2,7 +2,7 @@
 
 use super::matching::Modelled;
 use super::{FileError, Source, TraceOptions, TraceResult, follow, shrink};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Plain, Value};
 use std::borrow::Cow;
@@ -54,7 +54,7 @@ fn followed(sources: &[Source<'_>], states: usize) -> Result<TraceResult, FileEr
     follow("lock", &AnyModel::new(Arc::new(Plain(Lock))), &Source::inputs(sources), &TraceOptions::new(states))
 }
 
-fn judge(lines: &[&str], states: usize) -> (ConformVerdict, Option<String>) {
+fn judge(lines: &[&str], states: usize) -> (Verdict, Option<String>) {
     let followed = followed(&[Source { name: "trace", text: &lines.join("\n") }], states).unwrap();
     (followed.found.verdict, followed.found.divergence.map(|divergence| divergence.at))
 }
@@ -65,16 +65,16 @@ const ACQUIRE: &str = r#"{"node":"a","action":"Acquire","state":{"grants[0]":1}}
 fn what_is_not_recorded_is_inferred() {
     // The first client has released the lock in between.
     let second = r#"{"node":"b","action":"Acquire","state":{"grants[1]":1}}"#;
-    assert_eq!(judge(&[ACQUIRE, "", second], 100), (ConformVerdict::Ok, None));
-    assert_eq!(judge(&[r#"{"node":"a","state":{"grants[0]":3,"grants[1]":2}}"#], 1_000).0, ConformVerdict::Ok);
+    assert_eq!(judge(&[ACQUIRE, "", second], 100), (Verdict::Ok, None));
+    assert_eq!(judge(&[r#"{"node":"a","state":{"grants[0]":3,"grants[1]":2}}"#], 1_000).0, Verdict::Ok);
 }
 
 #[test]
 fn an_action_that_is_recorded_happens_only_there() {
     let released = r#"{"node":"a","action":"Release"}"#;
     let second = r#"{"node":"b","action":"Acquire","state":{"grants[1]":1}}"#;
-    assert_eq!(judge(&[ACQUIRE, released, second], 100).0, ConformVerdict::Ok);
-    let diverged = (ConformVerdict::Diverged, Some("trace:2".to_owned()));
+    assert_eq!(judge(&[ACQUIRE, released, second], 100).0, Verdict::Ok);
+    let diverged = (Verdict::Diverged, Some("trace:2".to_owned()));
     assert_eq!(judge(&[ACQUIRE, second, released], 100), diverged);
 }
 
@@ -82,7 +82,7 @@ fn an_action_that_is_recorded_happens_only_there() {
 fn a_search_that_is_cut_decides_nothing() {
     // No number of steps leads there, and the grants grow for ever.
     let impossible = r#"{"node":"a","state":{"grants[0]":255,"holder":"None","grants[1]":300}}"#;
-    assert_eq!(judge(&[impossible], 50).0, ConformVerdict::Incomplete);
+    assert_eq!(judge(&[impossible], 50).0, Verdict::Incomplete);
 }
 
 #[test]

@@ -15,7 +15,7 @@ pub(super) use format::recognises;
 use super::search::{Attempt, Hidden, Observation, Step, Steps, Valued, initial_value};
 use super::{Event, FileError, Input, Ordered, Place, Skipped, Stream, TraceResult};
 use crate::action_name::kind_of;
-use crate::trace::Difference;
+use crate::mismatch::Difference;
 use format::{STUTTERING, TlaFormat, TlaLine};
 use matching::{Matcher, Numbering, numbered_name};
 use proofmark_check::internal::compact;

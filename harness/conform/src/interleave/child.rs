@@ -1,7 +1,9 @@
 //! The child process: runs one case, and reports the result as one line on standard output.
 
-use super::{ASSERTIONS, Counter, HistorySelector, Interleavings, NewHistory, PanicKind, evidence_of, origin};
+use super::{ASSERTIONS, Counter, HISTORIES, HistorySelector, Interleavings, origin};
+use proofmark_base::panics::{PanicKind, evidence_of};
 use proofmark_base::process::{message_of, park_forever, wait_for_stop};
+use proofmark_base::{exit, lock};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -45,41 +47,34 @@ pub(super) enum End {
 enum Notification {
     End(End),
     /// A history that may be the selected one.
-    NewHistory(NewHistory),
+    NewHistory(serde_json::Value),
 }
 
-/// Runs a case in this process, reports the result, and exits with the code that `code` returns. Its argument is
-/// whether the case failed, or `None` if a limit was reached. If a history is selected, the case stops there and
+/// Runs a case in this process, reports the result, and exits. If a history is selected, the case stops there and
 /// reports it.
 ///
 /// The process also exits when standard input closes, which means that its parent has stopped it or has died.
-pub fn run(
-    interleavings: &dyn Interleavings,
-    case: &str,
-    mutant: Option<&str>,
-    wanted: Option<HistorySelector>,
-    code: fn(Option<bool>) -> u8,
-) -> ! {
+pub fn run(interleavings: &dyn Interleavings, case: &str, mutant: Option<&str>, wanted: Option<HistorySelector>) -> ! {
     let (ends, ended) = mpsc::channel::<Notification>();
     let of_histories = ends.clone();
     let met = move |history| drop(of_histories.send(Notification::NewHistory(history)));
-    let count = wanted.map_or_else(Counter::new, |wanted| Counter::selecting(wanted, met));
+    let count = wanted.map_or_else(Counter::default, |wanted| Counter::selecting(wanted, met));
     let (counted, name) = (count.clone(), case.to_owned());
     // An explorer gives its threads small stacks, and may abort as soon as a panic unwinds. So the panic's thread goes
     // no further than its hook, and another thread, with a stack of its own, tells and ends the process.
     thread::spawn(move || {
         let (end, histories, history) = await_result(&ended, &counted, wanted);
-        let is_wrong = match end {
-            End::Explored => Some(false),
-            End::Limit(_) => None,
-            End::Wrong { .. } => Some(true),
+        let code = match end {
+            End::Explored => exit::OK,
+            End::Limit(_) => exit::INCOMPLETE,
+            End::Wrong { .. } => exit::DIVERGED,
         };
-        let (interleavings, called) = (counted.interleavings(), counted.functions());
+        let (interleavings, called) = (counted.interleavings(), lock(&counted.0.called).clone());
         let report = ChildReport { case: name, interleavings, histories, end, called, history };
         let line = serde_json::to_string(&report).unwrap_or_default() + "\n";
         let mut out = io::stdout().lock();
         let _ = out.write_all(line.as_bytes()).and_then(|()| out.flush());
-        process::exit(code(is_wrong).into());
+        process::exit(code.into());
     });
     let of_parent = ends.clone();
     thread::spawn(move || {
@@ -96,6 +91,23 @@ pub fn run(
     park_forever()
 }
 
+/// Reports that the model does not explain a history, for this reason.
+///
+/// # Panics
+/// Always, since cases report by panicking.
+pub fn unexplained(why: &str) -> ! {
+    let why = format!("the model does not explain this history: {why}");
+    panic::panic_any(End::Wrong { evidence: HISTORIES.to_owned(), why })
+}
+
+/// Reports that the check of a history was inconclusive, for this reason.
+///
+/// # Panics
+/// Always, since cases report by panicking.
+pub fn undecided(why: &str) -> ! {
+    panic::panic_any(End::Limit(format!("it is not known whether this history is explained: {why}")))
+}
+
 /// Waits for the end of the case. Returns its result, the number of distinct histories, and the selected history.
 fn await_result(
     notifications: &Receiver<Notification>,
@@ -104,23 +116,24 @@ fn await_result(
 ) -> (End, u64, Option<serde_json::Value>) {
     let mut first = None;
     for notification in notifications {
-        match notification {
-            Notification::NewHistory(NewHistory { history, .. }) if wanted == Some(HistorySelector::Wrong) => {
-                first = Some(history);
-            }
+        match (notification, wanted) {
             // The case runs on until the process ends, and may meet more.
-            Notification::NewHistory(NewHistory { history, number }) => {
+            (Notification::NewHistory(history), Some(HistorySelector::Number(number))) => {
                 return (End::Limit("the requested history was recorded".to_owned()), number, Some(history));
             }
+            (Notification::NewHistory(history), _) => first = Some(history),
             // What has happened by then, also where it is no whole history.
-            Notification::End(end @ End::Wrong { .. }) => return (end, count.histories(), count.now()),
-            Notification::End(end) => return (end, count.histories(), first),
+            (Notification::End(end @ End::Wrong { .. }), _) => return (end, count.histories(), count.now()),
+            (Notification::End(end), _) => return (end, count.histories(), first),
         }
     }
     (End::Limit("the case ended without a result".to_owned()), count.histories(), first)
 }
 
 fn end_of(panic: &PanicHookInfo<'_>) -> End {
+    if let Some(end) = panic.payload().downcast_ref::<End>() {
+        return end.clone();
+    }
     let mut why = message_of(panic);
     match evidence_of(&why) {
         PanicKind::Limit => End::Limit(why),

@@ -31,7 +31,7 @@ pub fn limits<'a>(cases: impl IntoIterator<Item = &'a CaseResult>) -> Vec<String
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outcome::ConformVerdict;
+    use proofmark_base::Verdict;
 
     fn case(explorer: Explorer) -> CaseResult {
         CaseResult {
@@ -41,7 +41,7 @@ mod tests {
             interleavings: 9,
             recorded: None,
             histories: 2,
-            verdict: ConformVerdict::Ok,
+            verdict: Verdict::Ok,
             evidence: None,
             why: None,
             seconds: 0.0,

@@ -3,7 +3,7 @@
 //! An unknown message of an explorer may report a bug or only a limit, so it proves nothing about the code. We cannot
 //! test the messages in advance, because each system brings its own explorers.
 
-/// Returns the reason why a panic that [`super::evidence_of`] takes for an assertion is inconclusive, if it is.
+/// Returns the reason why a panic that `evidence_of` takes for an assertion is inconclusive, if it is.
 pub(super) fn doubt_about(message: &str, file: &str) -> Option<String> {
     let explorer = explorer_of(file)?;
     if MISUSES.iter().any(|misuse| message.starts_with(misuse)) {

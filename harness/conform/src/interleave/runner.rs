@@ -4,9 +4,9 @@
 
 use super::child::{ChildReport, End};
 use super::{ASSERTIONS, Case, Explorer, HISTORIES, HistorySelector, NO_ABORT};
-use crate::links::in_order;
-use crate::outcome::ConformVerdict;
-use proofmark_base::process::{Output, Termination, describe_exit, is_killed};
+use proofmark_base::Verdict;
+use proofmark_base::parallel::filter_map;
+use proofmark_base::process::{self, Output, Termination, describe_exit, is_killed};
 use proofmark_check::memory;
 use proofmark_check::text::plural;
 use proofmark_check::{Progress, Watch};
@@ -14,7 +14,7 @@ use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 /// Runs cases, each in a child process.
@@ -40,7 +40,8 @@ pub struct CaseResult {
     /// Number of distinct histories, each of which was checked.
     pub histories: u64,
     /// The verdict. A failure is *diverged*.
-    pub verdict: ConformVerdict,
+    #[serde(serialize_with = "verdict_name")]
+    pub verdict: Verdict,
     /// Name of the evidence of a failure.
     pub evidence: Option<String>,
     /// Description of the failure, or the reason why the result is inconclusive.
@@ -52,7 +53,7 @@ pub struct CaseResult {
 impl CaseResult {
     /// Whether it ran to the end, and had other than as many interleavings as were recorded.
     pub fn differs_from_record(&self) -> bool {
-        self.verdict == ConformVerdict::Ok && self.recorded.is_some_and(|recorded| recorded != self.interleavings)
+        self.verdict == Verdict::Ok && self.recorded.is_some_and(|recorded| recorded != self.interleavings)
     }
 }
 
@@ -90,14 +91,6 @@ pub enum HistoryError {
     Lost(String),
 }
 
-/// Termination and output of a child process.
-struct Run {
-    report: Option<ChildReport>,
-    ended: Termination,
-    /// The end of its standard error.
-    err: String,
-}
-
 impl Runner {
     /// Returns a runner that starts this program, which must call `proofmark_harness::cli::main` with the same
     /// registry.
@@ -132,32 +125,20 @@ impl Runner {
             });
         };
         // A case before the first that finds something is always run, so that it is the first on every machine.
-        let first = AtomicUsize::new(usize::MAX);
-        let run = &|at: usize, case: &Case| {
-            if at > first.load(Ordering::Relaxed) || watch.interrupted() {
+        let results = filter_map(rayon::current_num_threads(), cases.len() as u64, |index, cutoff| {
+            if watch.interrupted() {
                 return None;
             }
-            let result = self.run_one(system, case, mutant, &|| watch.interrupted(), &progress);
+            let result = self.run_one(system, &cases[index as usize], mutant, &|| watch.interrupted(), &progress);
             done.fetch_add(1, Ordering::Relaxed);
-            if let Ok(Some((result, _))) = &result
-                && result.evidence.is_some()
-                && mutant.is_some()
-            {
-                first.fetch_min(at, Ordering::Relaxed);
+            if mutant.is_some() && matches!(&result, Ok(Some((result, _))) if result.evidence.is_some()) {
+                cutoff.end_after(index);
             }
             result.transpose()
-        };
+        });
 
-        let mut results: Vec<_> = cases.iter().map(|_| None).collect();
-        let mut jobs: Vec<Box<dyn FnOnce() + Send>> = Vec::new();
-        for (at, (case, result)) in cases.iter().zip(&mut results).enumerate() {
-            jobs.push(Box::new(move || *result = run(at, case)));
-        }
-        in_order(jobs);
-
-        results.truncate(first.into_inner().saturating_add(1));
         let mut found = CaseResults::default();
-        for result in results.into_iter().flatten() {
+        for result in results {
             let (result, called) = result?;
             found.called.extend(called);
             found.results.push(result);
@@ -175,7 +156,9 @@ impl Runner {
         progress: &dyn Fn(),
     ) -> Result<Option<(CaseResult, BTreeSet<String>)>, String> {
         let started = Instant::now();
-        let Run { report, ended, err } = self.child(system, case, mutant, None, interrupted, progress)?;
+        let command = self.command(system, case, mutant);
+        let Output { ended, out, err } = process::run(command, case.limit, interrupted, progress)?;
+        let report = find_report(&out, case.name);
         let (verdict, evidence, why) = match (&report, ended) {
             (_, Termination::Interrupted) => return Ok(None),
             (None | Some(ChildReport { end: End::Limit(_), .. }), Termination::Limit) => verdict_of_timeout(case),
@@ -210,8 +193,10 @@ impl Runner {
         interrupted: &dyn Fn() -> bool,
     ) -> Result<RecordedHistory, HistoryError> {
         let name = case.name;
-        let run = self.child(system, case, mutant, Some(wanted), interrupted, &|| ()).map_err(HistoryError::Lost)?;
-        let Some(report) = run.report else {
+        let mut command = self.command(system, case, mutant);
+        command.arg(wanted.argument());
+        let run = process::run(command, case.limit, interrupted, &|| ()).map_err(HistoryError::Lost)?;
+        let Some(report) = find_report(&run.out, name) else {
             return Err(HistoryError::Lost(match run.ended {
                 Termination::Interrupted => format!("{name} was stopped"),
                 Termination::Limit => format!("{name} had no result after {}", humantime::format_duration(case.limit)),
@@ -223,27 +208,17 @@ impl Runner {
         recorded_history(name, report, wanted)
     }
 
-    /// Runs a case in a child process to its end.
-    fn child(
-        &self,
-        system: &str,
-        case: &Case,
-        mutant: Option<&str>,
-        wanted: Option<HistorySelector>,
-        interrupted: &dyn Fn() -> bool,
-        progress: &dyn Fn(),
-    ) -> Result<Run, String> {
-        let command = self.command(system, case, mutant, wanted);
-        let Output { ended, out, err } = proofmark_base::process::run(command, case.limit, interrupted, progress)?;
-        Ok(Run { report: find_report(&out, case.name), ended, err })
-    }
-
-    fn command(&self, system: &str, case: &Case, mutant: Option<&str>, wanted: Option<HistorySelector>) -> Command {
+    fn command(&self, system: &str, case: &Case, mutant: Option<&str>) -> Command {
         let mut command = Command::new(&self.program);
         command.args([RUN_CASE, system, case.name]).args(mutant);
-        command.args(wanted.map(HistorySelector::argument));
         command
     }
+}
+
+/// Writes a verdict as its name.
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires a reference")]
+pub(crate) fn verdict_name<S: Serializer>(verdict: &Verdict, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(verdict.name())
 }
 
 fn name_and_preemptions<S: Serializer>(explorer: &Explorer, serializer: S) -> Result<S::Ok, S::Error> {
@@ -279,38 +254,38 @@ fn recorded_history(name: &str, report: ChildReport, wanted: HistorySelector) ->
 }
 
 /// A verdict, with the evidence and the description of a failure.
-type Verdict = (ConformVerdict, Option<String>, Option<String>);
+type Conclusion = (Verdict, Option<String>, Option<String>);
 
-fn verdict_of_report(case: &Case, report: &ChildReport) -> Verdict {
+fn verdict_of_report(case: &Case, report: &ChildReport) -> Conclusion {
     match &report.end {
-        End::Limit(why) => (ConformVerdict::Incomplete, None, Some(why.clone())),
-        End::Wrong { evidence, why } => (ConformVerdict::Diverged, Some(evidence.clone()), Some(why.clone())),
+        End::Limit(why) => (Verdict::Incomplete, None, Some(why.clone())),
+        End::Wrong { evidence, why } => (Verdict::Diverged, Some(evidence.clone()), Some(why.clone())),
         End::Explored if report.interleavings == 0 => vacuous("no interleaving was run"),
         End::Explored
             if report.interleavings == 1 && case.threads > 1 && matches!(case.explorer, Explorer::Loom { .. }) =>
         {
             vacuous("only one interleaving: the threads share nothing")
         }
-        End::Explored => (ConformVerdict::Ok, None, None),
+        End::Explored => (Verdict::Ok, None, None),
     }
 }
 
-fn vacuous(why: &str) -> Verdict {
-    (ConformVerdict::Vacuous, None, Some(why.to_owned()))
+fn vacuous(why: &str) -> Conclusion {
+    (Verdict::Vacuous, None, Some(why.to_owned()))
 }
 
-fn verdict_of_timeout(case: &Case) -> Verdict {
+fn verdict_of_timeout(case: &Case) -> Conclusion {
     let why = format!("the time limit of {} was reached", humantime::format_duration(case.limit));
-    (ConformVerdict::Incomplete, None, Some(why))
+    (Verdict::Incomplete, None, Some(why))
 }
 
 /// Returns the verdict on a child that ended without a report.
-fn verdict_of_exit(status: ExitStatus, err: &str) -> Verdict {
+fn verdict_of_exit(status: ExitStatus, err: &str) -> Conclusion {
     let why = describe_exit(status, err);
     if is_killed(status) {
-        return (ConformVerdict::Incomplete, None, Some(why));
+        return (Verdict::Incomplete, None, Some(why));
     }
-    (ConformVerdict::Diverged, Some(NO_ABORT.to_owned()), Some(why))
+    (Verdict::Diverged, Some(NO_ABORT.to_owned()), Some(why))
 }
 
 /// Finds the child's report among the other output of its case.
@@ -335,18 +310,8 @@ mod tests {
     /// Returns the result for a case that has seen two histories and ends in this way.
     fn said(end: End, history: Option<u8>, wanted: HistorySelector) -> Result<RecordedHistory, HistoryError> {
         let history = history.map(serde_json::Value::from);
-        recorded_history(
-            "pair",
-            ChildReport {
-                case: "pair".to_owned(),
-                interleavings: 9,
-                histories: 2,
-                end,
-                called: BTreeSet::new(),
-                history,
-            },
-            wanted,
-        )
+        let (case, called) = ("pair".to_owned(), BTreeSet::new());
+        recorded_history("pair", ChildReport { case, interleavings: 9, histories: 2, end, called, history }, wanted)
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 use super::Linked;
 use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
-use crate::cluster::{Cluster, Envelope, Event};
-use crate::mapping::{Mapping, MessageOf, initial};
+use crate::cluster::{Cluster, Event, arrow};
+use crate::mapping::{Mapping, initial};
 use crate::trace::{self, LineOf};
 use proofmark_core::NodeId;
-use proofmark_vocabulary::{Describe, Fault, Message, Scene, Value};
+use proofmark_vocabulary::{Describe, Scene, Value};
 use std::collections::BTreeMap;
 
 /// Aligns the lines of a trace with the model.
@@ -17,10 +17,10 @@ pub(super) fn align<S: Linked>(
     nodes: &BTreeMap<NodeId, u64>,
 ) -> AlignedRun {
     let mut explained = Vec::new();
-    let judged = trace::explain(mapping, lines, nodes, &mut explained);
+    let judged = trace::validate(mapping, lines, nodes, Some(&mut explained));
     let initial_value = mapping.spec().value(&initial(mapping));
     let mut aligned = AlignedRun {
-        nodes: (0..cluster.configs.len()).map(|node| format!("node {node}")).collect(),
+        nodes: (0..cluster.setup.configs.len()).map(|node| format!("node {node}")).collect(),
         instances: Vec::new(),
         events: lines.iter().map(|line| event::<S>(line)).collect(),
         verdict: AlignmentVerdict::Explained,
@@ -47,26 +47,9 @@ pub(super) fn align<S: Linked>(
 }
 
 fn event<S: Linked>(line: &LineOf<S::Mapping>) -> AlignedEvent {
-    let message = |envelope: &Envelope<MessageOf<S::Mapping>>| Message {
-        from: envelope.from.index(),
-        to: Some(envelope.to.index()),
-        text: format!("{:?}", envelope.message),
-    };
-    let received = match &line.event {
-        Event::Receive(envelope) => vec![message(envelope)],
-        Event::Torn { cause, .. } => match &**cause {
-            Event::Receive(envelope) => vec![message(envelope)],
-            _ => Vec::new(),
-        },
-        _ => Vec::new(),
-    };
-    let fault = match &line.event {
-        Event::Crash(_) | Event::Torn { .. } => Some(Fault::Crash),
-        Event::Restart(_) => Some(Fault::Restart),
-        Event::Receive(_) | Event::Request(..) | Event::Fire(..) => None,
-    };
-    let sent = line.sent.iter().map(message).collect();
-    let scene = Scene { process: Some(line.node.index()), sent, received, lost: Vec::new(), fault };
+    let received = if let Event::Receive(envelope) = line.event.trigger() { vec![arrow(envelope)] } else { Vec::new() };
+    let sent = line.sent.iter().map(arrow).collect();
+    let scene = Scene { sent, received, fault: line.event.fault(), ..Scene::at(line.node.index()) };
     AlignedEvent { event: line.event.in_words(), scene, instances: Vec::new() }
 }
 

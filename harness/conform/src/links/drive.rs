@@ -5,17 +5,17 @@
 //! state of the code can take is a divergence, unless the mapping declares it omitted or optional. An omitted step that
 //! the code does take is a divergence too.
 
-use super::runs::{LinkResult, Plan, build};
+use super::runs::{LinkResult, Plan, build, enabled_kinds};
 use super::{Link, Linked, SpecOf};
-use crate::cluster::{Cluster, Event, State, System};
+use crate::cluster::{Cluster, State, System};
 use crate::counts::Counts;
-use crate::cover::cover;
 use crate::mapping::{Mapping, Refines, SpecAction, SpecState};
-use crate::mismatch::Mismatch;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::outcome::{Conformance, FoundDivergence};
 use foldhash::fast::FixedState;
+use proofmark_base::Verdict;
 use proofmark_check::Watch;
 use proofmark_check::distinct::Distinct;
+use proofmark_check::internal::cover;
 use proofmark_check::text::plural;
 use proofmark_input::names::InputError;
 use proofmark_vocabulary::{Describe, Model, follow};
@@ -55,12 +55,12 @@ pub(super) fn drive<S: Linked>(plan: &Plan<'_>, watch: &dyn Watch) -> Result<Lin
     found.witnessed = driver.witnessed();
     found.left_out = driver.left_out();
     if watch.interrupted() {
-        found.verdict = ConformVerdict::Incomplete;
+        found.verdict = Verdict::Incomplete;
     } else if let Some(divergence) = driver.refused().or_else(|| driver.wrongly_left_out()) {
-        found.verdict = ConformVerdict::Diverged;
+        found.verdict = Verdict::Diverged;
         found.divergence = Some(divergence);
     } else if driver.graph.cut {
-        found.verdict = ConformVerdict::Incomplete;
+        found.verdict = Verdict::Incomplete;
     }
     found.seconds = started.elapsed().as_secs_f64();
     Ok((found, None))
@@ -269,7 +269,7 @@ impl<S: Linked> Driver<'_, S> {
             for event in std::mem::take(&mut events) {
                 let Some(after) = self.cluster.next_state(&before, event.clone()) else { continue };
                 self.events += 1;
-                match self.explained(&before, &event, &after) {
+                match follow(&self.refines, &before, &event, &after).ok() {
                     Some(actions) if actions.is_empty() => {
                         let is_near = depth < MAX_STUTTERS && seen.len() < MAX_SEEN;
                         if is_near && seen.insert(after.clone()) {
@@ -284,15 +284,6 @@ impl<S: Linked> Driver<'_, S> {
             }
         }
         None
-    }
-
-    fn explained(
-        &self,
-        before: &State<S::Core>,
-        event: &Event<S::Core>,
-        after: &State<S::Core>,
-    ) -> Option<Vec<SpecAction<S::Mapping>>> {
-        follow(&self.refines, before, event, after).ok()
     }
 
     /// Marks the steps of these actions as driven, and returns the last state. Returns `None` if the graph omits one.
@@ -315,10 +306,7 @@ impl<S: Linked> Driver<'_, S> {
 
     /// Returns the number of driven steps of each kind of action.
     fn witnessed(&self) -> BTreeMap<&'static str, u64> {
-        let spec = self.refines.mapping().spec();
-        let off = spec.switched_off();
-        let kinds: Vec<_> = spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect();
-        let mut witnessed = Counts::of_kinds(&kinds);
+        let mut witnessed = Counts::of_kinds(&enabled_kinds(self.refines.mapping().spec()));
         for (steps, driven) in self.graph.steps.iter().zip(&self.driven) {
             for (step, _) in steps.iter().zip(driven).filter(|(_, times)| **times > 0) {
                 witnessed.add(&[self.kind(&step.action)]);
@@ -374,16 +362,8 @@ impl<S: Linked> Driver<'_, S> {
 
     fn divergence(&self, at: usize, action: &SpecAction<S::Mapping>, evidence: &str, why: &str) -> FoundDivergence {
         let spec: &SpecOf<S> = self.refines.mapping().spec();
-        let action = spec.action_in_words(action);
-        FoundDivergence {
-            at: "a step of the model".to_owned(),
-            property: "the code can take every step of the model".to_owned(),
-            evidence: evidence.to_owned(),
-            event: Some(format!("{why}: {action}")),
-            explanation: Some(format!("the step is enabled in {}", spec.value(&self.graph.states[at]))),
-            mismatch: Mismatch::MissingStep { why: why.to_owned(), action },
-            ..FoundDivergence::default()
-        }
+        let state = spec.value(&self.graph.states[at]).to_string();
+        FoundDivergence::of_missing_step(evidence, why, spec.action_in_words(action), &state)
     }
 }
 

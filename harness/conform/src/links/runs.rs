@@ -4,19 +4,20 @@ use super::alignment::align;
 use super::shrink::TargetFailure;
 use super::tally::{Seeds, Tally};
 use super::{
-    CodeMutant, EXPLAINED, Failure, GuardMutation, Link, Linked, Observation, Observer, QUIESCENCE, drive,
-    judge_history, judge_trace, observe, planted, shrink,
+    CodeMutant, GuardMutation, LINEARIZABLE, Link, Linked, Observation, Observer, QUIESCENCE, divergence_of, drive,
+    judge_history, judge_trace, observe, shrink,
 };
 use crate::alignment::AlignedRun;
 use crate::cluster::{Cluster, Event};
 use crate::mapping::Mapping;
-use crate::mismatch::Mismatch;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::mutant::planted;
+use crate::outcome::{Conformance, FoundDivergence};
 use crate::sim::{self, FaultCounts, Faults, RecoveryCheck, SAME_RECOVERY, SimEvent};
-use crate::trace::{self, Header, LineOf, TraceCoverage, TraceOf};
+use crate::trace::{self, Header, LineOf, TraceOf};
+use proofmark_base::Verdict;
 use proofmark_check::counterexample_file::Saved;
-use proofmark_check::verdict::Judgement;
-use proofmark_check::{self as check, Options, PropertyOutcome, Watch};
+use proofmark_check::verdict::{CheckRequest, Judgement};
+use proofmark_check::{Engine, Options, Watch, check};
 use proofmark_core::Wait;
 use proofmark_input::excerpt::FileError;
 use proofmark_input::names::InputError;
@@ -44,6 +45,20 @@ pub struct Plan<'a> {
 }
 
 impl Plan<'_> {
+    /// Returns the cluster of a system with these constants, as a counterexample names it.
+    pub(crate) fn request(&self, system: &str, bound: &str, constants: Constants) -> CheckRequest {
+        CheckRequest {
+            model: format!("{system}.cluster"),
+            bound: bound.to_owned(),
+            constants,
+            mutant: self.mutant.map(ToOwned::to_owned),
+            expected: Vec::new(),
+            engine: Engine::Native,
+            threads: 1,
+            symmetry: false,
+        }
+    }
+
     /// Returns whether every fault must fire and every action occur. One run, or code with a bug, need not show all.
     pub(crate) fn expects_coverage(&self) -> bool {
         self.seeds.end - self.seeds.start > 1 && self.mutant.is_none() && self.guard.is_none()
@@ -233,15 +248,16 @@ fn watch_run<S: Linked>(built: Built<S>, seed: u64, on_event: &mut dyn FnMut(&Si
     let start = built.cluster.init_states().swap_remove(0);
     let mut observer = Observer::<S>::new(&built.mapping, &start);
     let mut events = Vec::new();
-    let requests = if built.cluster.at_any_time.is_some() { REQUESTS_PER_RUN } else { built.cluster.requests.len() };
-    let summary = sim::simulate(&built.cluster, &options(seed, requests), &mut |sim_event| {
+    let setup = &built.cluster.setup;
+    let requests = if setup.at_any_time.is_some() { REQUESTS_PER_RUN } else { setup.requests.len() };
+    let summary = sim::simulate(setup, &options(seed, requests), &mut |sim_event| {
         observer.on_event(sim_event.event, sim_event.node, sim_event.after, sim_event.sent, sim_event.replies);
         events.push(sim_event.event.clone());
         on_event(sim_event);
         ControlFlow::Continue(())
     });
-    let watched = observer.observation;
-    Run { built, events, observation: watched, fired: summary.fired, cut: summary.end == sim::End::Limit }
+    let observation = observer.observation;
+    Run { built, events, observation, fired: summary.fired, cut: summary.end == sim::End::Limit }
 }
 
 /// Returns the options of a simulated run: all faults, a few seconds of requests, and time to recover.
@@ -260,41 +276,47 @@ pub(crate) fn options(seed: u64, requests: usize) -> sim::Options {
 }
 
 impl<S: Linked> Run<S> {
-    /// Returns the failures that these links find in the run, and the coverage of its trace.
-    pub(super) fn judge(&self, links: &[Link]) -> (Vec<Failure>, TraceCoverage) {
-        let mut faults = Vec::new();
-        let mut found = TraceCoverage::default();
+    /// Returns the verdicts of these links on the run.
+    pub(super) fn judge(&self, links: &[Link]) -> Tally {
+        let steps = self.events.len() as u64;
+        let mut judged = Tally { runs: 1, steps, fired: self.fired.clone(), ..Tally::default() };
         if links.contains(&Link::TraceValidation) {
             match judge_trace::<S>(&self.built.mapping, &self.observation) {
-                Ok(validated) => found = validated,
-                Err(fault) => faults.push(fault),
+                Ok(validated) => judged.validated = validated,
+                Err(mismatch) => judged.add_failure(Link::TraceValidation, mismatch.certain, divergence_of(*mismatch)),
             }
         }
-        if links.contains(&Link::ClientHistories) && self.cut && S::comes_to_rest() {
-            faults.push(Failure {
-                link: Link::ClientHistories,
-                evidence: QUIESCENCE.to_owned(),
-                at: None,
-                event: None,
-                why: format!(
-                    "the system is still active after {} events, although the faults have stopped",
-                    self.events.len()
-                ),
-                nearest: Vec::new(),
-                certain: true,
-            });
-        } else if links.contains(&Link::ClientHistories) {
-            faults.extend(judge_history::<S>(&self.built.cluster.system().service(), &self.observation).err());
+        if links.contains(&Link::ClientHistories) {
+            if self.cut {
+                let why = format!("the system is still active after {steps} events, although the faults have stopped");
+                judged.add_failure(Link::ClientHistories, true, FoundDivergence::new(QUIESCENCE, None, why));
+            } else if let Err(failure) = judge_history::<S>(&self.built.cluster.system().service(), &self.observation) {
+                let found = FoundDivergence::new(LINEARIZABLE, None, failure.why);
+                judged.add_failure(Link::ClientHistories, failure.certain, found);
+            }
         }
-        (faults, found)
+        judged
     }
+}
+
+/// Searches a cluster up to the first violation of a selected property.
+pub(crate) fn find_violation<D: Describe>(
+    cluster: &Arc<D>,
+    selected: &dyn Fn(&str) -> bool,
+    request: CheckRequest,
+    watch: &dyn Watch,
+) -> Result<Judgement, InputError> {
+    let options = Options { fail_fast: true, ..Options::default() };
+    let refused = |why| InputError::new(format!("{}: {why}", request.model));
+    let outcome = check(cluster, selected, &options, watch).map_err(refused)?;
+    Ok(Judgement::new(request, outcome, &|_, _| None))
 }
 
 impl<S: Linked> Links for LinksOf<S> {
     fn simulate(&self, plan: &Plan<'_>, links: &[Link], watch: &dyn Watch) -> Result<Vec<LinkResult>, InputError> {
         let seeds = Seeds {
             system: S::NAME,
-            kinds: kinds::<S>(plan)?,
+            kinds: enabled_kinds(build::<S>(&S::simulated(plan.seeds.start), plan)?.mapping.spec()),
             faults: sim::Fault::of::<S::Core>().collect(),
             judge: &|course, links| judged::<S>(plan, course.seed, links),
             shrink: &|course, link, found| Ok(shrink::shrink::<S>(plan, course.seed, TargetFailure { link, found })),
@@ -311,36 +333,19 @@ impl<S: Linked> Links for LinksOf<S> {
     }
 
     fn explore(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<Conformance, InputError> {
-        let started = Instant::now();
-        let mut found = Conformance::new(S::NAME, Link::Refinement, 0, 0);
+        let mut judgements = Vec::new();
         for bound in S::bounds().iter().filter(|bound| bound.profile == Profile::Ci) {
-            let built = build::<S>(&bound.constants, plan)?;
-            let options = Options { fail_fast: true, ..Options::default() };
-            let refusal = |refused: String| InputError::new(format!("{}: {refused}", S::NAME));
-            let explored = check::check(&Arc::new(built.cluster), &|_: &str| true, &options, watch).map_err(refusal)?;
-            found.runs += 1;
-            found.steps += explored.generated;
-            let is_divergence = |p: &&PropertyOutcome| p.kind == "refinement" && p.counterexample().is_some();
-            if let Some(property) = explored.properties.iter().find(is_divergence) {
-                let shown = property.counterexample();
-                found.verdict = ConformVerdict::Diverged;
-                found.divergence = Some(FoundDivergence {
-                    at: bound.name.to_owned(),
-                    property: property.name.clone(),
-                    evidence: property.name.clone(),
-                    event: shown.and_then(|shown| shown.steps.last()?.action.clone()),
-                    explanation: shown.and_then(|shown| shown.explanation.clone()),
-                    events: shown.map_or(0, |shown| shown.steps.len() - 1),
-                    ..FoundDivergence::default()
-                });
+            let Built { cluster, constants, .. } = build::<S>(&bound.constants, plan)?;
+            let request = plan.request(S::NAME, bound.name, constants);
+            let claims = cluster.claims();
+            let is_refinement =
+                |name: &str| claims.iter().any(|claim| claim.name == name && claim.formula.kind() == "refinement");
+            judgements.push(find_violation(&Arc::new(cluster), &is_refinement, request, watch)?);
+            if Conformance::of_clusters(S::NAME, &judgements).divergence.is_some() {
                 break;
             }
-            if explored.cut.is_some() {
-                found.verdict = ConformVerdict::Incomplete;
-            }
         }
-        found.seconds = started.elapsed().as_secs_f64();
-        Ok(found)
+        Ok(Conformance::of_clusters(S::NAME, &judgements))
     }
 
     fn drive(&self, plan: &Plan<'_>, watch: &dyn Watch) -> Result<LinkResult, InputError> {
@@ -403,25 +408,17 @@ impl<S: Linked> Links for LinksOf<S> {
         let mapping = system.mapping();
         let steps = trace.lines.len() as u64;
         let mut found = Conformance::new(S::NAME, Link::TraceValidation, 1, steps);
-        match trace::validate(&mapping, &trace.lines, &trace.nodes) {
-            Ok(_) if steps == 0 => found.verdict = ConformVerdict::Vacuous,
+        match trace::validate(&mapping, &trace.lines, &trace.nodes, None) {
+            Ok(_) if steps == 0 => found.verdict = Verdict::Vacuous,
             Ok(validated) => {
                 found.witnessed = validated.witnessed;
                 found.compared = validated.compared;
             }
             Err(mismatch) => {
-                found.verdict = if mismatch.certain { ConformVerdict::Diverged } else { ConformVerdict::Incomplete };
-                found.divergence = Some(FoundDivergence {
-                    property: EXPLAINED.to_owned(),
-                    evidence: mismatch.evidence.clone(),
-                    event: Some(mismatch.event.clone()),
-                    // The header is line 1.
-                    at: format!("line {}", mismatch.at + 2),
-                    explanation: Some(mismatch.why()),
-                    mismatch: Mismatch::Nearest(mismatch.nearest),
-                    events: mismatch.at + 1,
-                    ..FoundDivergence::default()
-                });
+                found.verdict = if mismatch.certain { Verdict::Diverged } else { Verdict::Incomplete };
+                // The header is line 1.
+                let (at, events) = (format!("line {}", mismatch.at + 2), mismatch.at + 1);
+                found.divergence = Some(FoundDivergence { at, events, ..divergence_of(*mismatch) });
             }
         }
         found.seconds = started.elapsed().as_secs_f64();
@@ -444,73 +441,23 @@ fn read<S: Linked>(shown: &str, text: &str) -> Result<(S, TraceOf<S::Mapping>), 
 
 fn judged<S: Linked>(plan: &Plan<'_>, seed: u64, links: &[Link]) -> Result<Tally, InputError> {
     let built = build::<S>(&S::simulated(seed), plan)?;
-    let configs = built.cluster.configs.clone();
+    let configs = built.cluster.setup.configs.clone();
     let mut recovery = plan.checks_recovery(links, S::MUTANTS).then(|| RecoveryCheck::<S::Core>::new(&configs, seed));
     let run = watch_run(built, seed, &mut |SimEvent { event, node, after, .. }| {
         if let Some(recovery) = &mut recovery {
             recovery.see(*node, &after.disk[recovery.records(*node)..], || None, || event.in_words());
         }
     });
-    let (faults, validated) = run.judge(links);
-    let steps = run.events.len() as u64;
-    let mut judged = Tally { runs: 1, steps, validated, fired: run.fired, ..Tally::default() };
-    if run.cut && !S::comes_to_rest() {
-        judged.incomplete.extend(links);
-    }
-    add_failures(&mut judged, faults);
+    let mut judged = run.judge(links);
     judged.add_recovery(recovery);
     Ok(judged)
 }
 
-/// Adds what the links found in a run. A fault that is not certain makes its link incomplete.
-fn add_failures(judged: &mut Tally, faults: Vec<Failure>) {
-    for Failure { link, evidence, event, why, nearest, certain, .. } in faults {
-        if certain {
-            let property = if link == Link::TraceValidation { EXPLAINED.to_owned() } else { evidence.clone() };
-            let found = FoundDivergence {
-                property,
-                evidence,
-                event,
-                explanation: Some(why),
-                mismatch: Mismatch::Nearest(nearest),
-                ..FoundDivergence::default()
-            };
-            judged.divergences.insert(link, found);
-        } else {
-            judged.mark_incomplete(link);
-        }
-    }
-}
-
 /// The kinds of action that the model has, but for those that its constants switch off.
-pub(super) fn kinds<S: Linked>(plan: &Plan<'_>) -> Result<Vec<&'static str>, InputError> {
-    let built = build::<S>(&S::simulated(plan.seeds.start), plan)?;
-    let spec = built.mapping.spec();
+pub(super) fn enabled_kinds(spec: &impl Describe) -> Vec<&'static str> {
     let off = spec.switched_off();
-    Ok(spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect())
+    spec.action_kinds().iter().copied().filter(|kind| !off.contains(kind)).collect()
 }
 
 /// Number of requests in a run, if clients make them at any time.
 const REQUESTS_PER_RUN: usize = 100;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_uncertain_fault_makes_its_link_incomplete_and_is_no_divergence() {
-        let fault = |link, certain| Failure {
-            link,
-            evidence: "order".into(),
-            at: None,
-            event: None,
-            why: String::new(),
-            nearest: Vec::new(),
-            certain,
-        };
-        let mut judged = Tally::default();
-        add_failures(&mut judged, vec![fault(Link::TraceValidation, false), fault(Link::ClientHistories, true)]);
-        assert_eq!(Vec::from_iter(judged.incomplete), [Link::TraceValidation]);
-        assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::ClientHistories]);
-    }
-}

@@ -64,7 +64,7 @@ pub fn judge_seeds<R: Send>(
 }
 
 /// Starts jobs in their order, on all threads, so that a divergence can spare the work on greater seeds.
-pub(crate) fn in_order(jobs: Vec<Box<dyn FnOnce() + Send + '_>>) {
+fn in_order(jobs: Vec<Box<dyn FnOnce() + Send + '_>>) {
     jobs.into_iter().par_bridge().for_each(|job| job());
 }
 

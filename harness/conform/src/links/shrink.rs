@@ -3,18 +3,17 @@
 
 use super::runs::{Built, Plan, build, run};
 use super::{
-    EXPLAINED, LINEARIZABLE, Link, Linked, QUIESCENCE, Shrunk, draw_history, judge_history, judge_trace, observe,
+    EXPLAINED, LINEARIZABLE, Link, Linked, QUIESCENCE, Shrunk, divergence_of, draw_history, judge_history, judge_trace,
+    observe,
 };
 use crate::cluster::{Event, State, System};
-use crate::mismatch::Mismatch;
 use crate::outcome::FoundDivergence;
 use proofmark_check::counterexample_file;
 use proofmark_check::internal::compact;
 use proofmark_check::shrink::{self, Schedule};
-use proofmark_check::verdict::CheckRequest;
-use proofmark_check::{Counterexample, Engine, Step};
+use proofmark_check::{Counterexample, Step};
 use proofmark_core::Core;
-use proofmark_vocabulary::{Constant, Describe, Domain, Model, Value};
+use proofmark_vocabulary::{Constant, Domain, Model, Value};
 
 type Events<S> = Vec<Event<<S as System>::Core>>;
 
@@ -47,8 +46,8 @@ fn smaller_system<S: Linked>(plan: &Plan<'_>, target: TargetFailure<'_>) -> Opti
         (0..SEEDS_PER_SIZE).find_map(|seed| {
             let changes: Vec<_> = S::simulated(seed).into_iter().chain(sizes.iter().cloned()).collect();
             let run = run(build::<S>(&changes, plan).ok()?, seed);
-            let (faults, _) = run.judge(&[target.link]);
-            let is_same = faults.iter().any(|found| found.evidence == target.found.evidence && found.certain);
+            let found = run.judge(&[target.link]).divergences.remove(&target.link);
+            let is_same = found.is_some_and(|found| found.evidence == target.found.evidence);
             is_same.then_some((run.built, run.events))
         })
     })
@@ -89,7 +88,7 @@ fn still_diverges<S: Linked>(
     }
     let found = judge_trace::<S>(&built.mapping, &observation).err()?;
     // Its event is the last one; the nodes' starts are lines too.
-    events.truncate((found.at? + 1).saturating_sub(states[0].nodes.len()));
+    events.truncate((found.at + 1).saturating_sub(states[0].nodes.len()));
     (found.certain && found.evidence == target.found.evidence).then_some(events)
 }
 
@@ -99,7 +98,9 @@ fn follow<S: Linked>(built: &Built<S>, events: &[Event<S::Core>]) -> (Vec<State<
     let mut happened = Vec::new();
     for event in events {
         let last = &states[states.len() - 1];
-        if let Some(next) = possible(built, last, event) {
+        if is_enabled(last, event)
+            && let Some(next) = built.cluster.next_state(last, event.clone())
+        {
             states.push(next);
             happened.push(event.clone());
         }
@@ -107,11 +108,7 @@ fn follow<S: Linked>(built: &Built<S>, events: &[Event<S::Core>]) -> (Vec<State<
     (states, happened)
 }
 
-/// Returns the state after an event, if it is enabled. A message that was never sent cannot arrive.
-fn possible<S: Linked>(built: &Built<S>, state: &State<S::Core>, event: &Event<S::Core>) -> Option<State<S::Core>> {
-    is_enabled::<S::Core>(state, event).then(|| built.cluster.next_state(state, event.clone())).flatten()
-}
-
+/// Returns whether an event can happen. A message that was never sent cannot arrive.
 fn is_enabled<C: Core>(state: &State<C>, event: &Event<C>) -> bool {
     match event {
         Event::Receive(envelope) => state.network.contains(envelope),
@@ -130,34 +127,18 @@ fn to_counterexample<S: Linked>(
     target: TargetFailure<'_>,
 ) -> Shrunk {
     let (states, events) = follow(built, events);
-    let step = |event: Option<&Event<S::Core>>, state: &State<S::Core>| Step {
-        action: event.map(Event::in_words),
-        kind: event.map(|event| event.name().to_owned()),
-        state: built.cluster.value(state),
-    };
     let actions = std::iter::once(None).chain(events.iter().map(Some));
-    let steps: Vec<_> = actions.zip(&states).map(|(event, state)| step(event, state)).collect();
+    let steps: Vec<_> = actions.zip(&states).map(|(event, state)| Step::of(&built.cluster, event, state)).collect();
     let observation = observe::<S>(&built.cluster, &built.mapping, &states, &events);
-    let (property, kind, found) = match target.link {
-        Link::ClientHistories => {
-            (LINEARIZABLE, "history", judge_history::<S>(&built.cluster.system().service(), &observation).err())
-        }
-        _ => (EXPLAINED, "trace", judge_trace::<S>(&built.mapping, &observation).err()),
+    let (property, kind, found) = if target.link == Link::ClientHistories {
+        let failure = judge_history::<S>(&built.cluster.system().service(), &observation).err();
+        (LINEARIZABLE, "history", failure.map(|failure| FoundDivergence::new(LINEARIZABLE, None, failure.why)))
+    } else {
+        let mismatch = judge_trace::<S>(&built.mapping, &observation).err();
+        (EXPLAINED, "trace", mismatch.map(|mismatch| divergence_of(*mismatch)))
     };
-    let (explanation, mismatch) = match found {
-        Some(found) => (Some(found.why), Mismatch::Nearest(found.nearest)),
-        None => (target.found.explanation.clone(), target.found.mismatch.clone()),
-    };
-    let check_request = CheckRequest {
-        model: format!("{}.cluster", S::NAME),
-        bound: S::bounds()[0].name.to_owned(),
-        constants: built.constants.clone(),
-        mutant: plan.mutant.map(ToOwned::to_owned),
-        expected: Vec::new(),
-        engine: Engine::Native,
-        threads: 1,
-        symmetry: false,
-    };
+    let FoundDivergence { explanation, mismatch, .. } = found.unwrap_or_else(|| target.found.clone());
+    let check_request = plan.request(S::NAME, S::bounds()[0].name, built.constants.clone());
     let found = Counterexample { steps, back_to: None, explanation };
     let kept = counterexample_file::keep(&check_request, property, kind, found);
     let drawing = (target.link == Link::ClientHistories)

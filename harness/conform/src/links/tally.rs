@@ -2,15 +2,16 @@
 
 use super::guide::{Features, Guide};
 use super::{Link, LinkResult, Plan, judge_seeds};
-use crate::history::Drawing;
 use crate::mismatch::Mismatch;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence, UNJUDGED};
+use crate::outcome::{Conformance, FoundDivergence, UNJUDGED};
 use crate::sim::{Course, Fault, FaultCounts, RecoveryCheck, SAME_RECOVERY};
 use crate::trace::TraceCoverage;
+use proofmark_base::Verdict;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::compact;
 use proofmark_check::{Progress, Watch, memory};
 use proofmark_core::Core;
+use proofmark_history::Drawing;
 use proofmark_input::names::InputError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -166,11 +167,11 @@ impl Seeds<'_> {
             found.left_out.insert("guided runs that ended too early for this link", tally.ended_early);
         }
         found.verdict = match found.divergence {
-            Some(_) if link == Link::TraceValidation => ConformVerdict::Diverged,
-            Some(_) => ConformVerdict::Violated,
-            None if stopped || tally.incomplete.contains(&link) => ConformVerdict::Incomplete,
-            None if plan.expects_coverage() && found.lacks_coverage() => ConformVerdict::Vacuous,
-            None => ConformVerdict::Ok,
+            Some(_) if link == Link::TraceValidation => Verdict::Diverged,
+            Some(_) => Verdict::Violated,
+            None if stopped || tally.incomplete.contains(&link) => Verdict::Incomplete,
+            None if plan.expects_coverage() && found.lacks_coverage() => Verdict::Vacuous,
+            None => Verdict::Ok,
         };
         let kept = match found.divergence.as_mut().zip(tally.diverging) {
             // Checkpoints are no events of a cluster, so only the seed reproduces them.
@@ -226,9 +227,13 @@ impl Tally {
         self.divergences.entry(link).or_insert_with(divergence);
     }
 
-    /// Notes that a link could not decide a run.
-    pub(crate) fn mark_incomplete(&mut self, link: Link) {
-        self.incomplete.insert(link);
+    /// Adds what a link has found in a run. A failure that is not certain only makes the link incomplete.
+    pub(crate) fn add_failure(&mut self, link: Link, certain: bool, found: FoundDivergence) {
+        if certain {
+            self.divergences.insert(link, found);
+        } else {
+            self.incomplete.insert(link);
+        }
     }
 
     fn has_diverged(&self, link: Link) -> bool {
@@ -290,7 +295,7 @@ mod tests {
         assert_eq!(asked, [both.clone(), both, vec![Link::ClientHistories], vec![Link::ClientHistories]]);
         let ends: Vec<_> =
             found.iter().map(|found| (found.verdict, found.runs, found.divergence.as_ref().unwrap().seed)).collect();
-        assert_eq!(ends, [(ConformVerdict::Diverged, 2, Some(1)), (ConformVerdict::Violated, 4, Some(3))]);
+        assert_eq!(ends, [(Verdict::Diverged, 2, Some(1)), (Verdict::Violated, 4, Some(3))]);
     }
 
     #[test]
@@ -318,10 +323,19 @@ mod tests {
     }
 
     #[test]
+    fn an_uncertain_failure_makes_its_link_incomplete_and_is_no_divergence() {
+        let mut judged = Tally::default();
+        judged.add_failure(Link::TraceValidation, false, FoundDivergence::default());
+        judged.add_failure(Link::ClientHistories, true, FoundDivergence::default());
+        assert_eq!(Vec::from_iter(judged.incomplete), [Link::TraceValidation]);
+        assert_eq!(judged.divergences.into_keys().collect::<Vec<_>>(), [Link::ClientHistories]);
+    }
+
+    #[test]
     fn a_limit_in_one_run_makes_only_its_link_incomplete() {
         let cut = |seed| (seed == 40).then_some(Link::ClientHistories).into_iter().collect();
         let (found, _) = judge(|seed| Ok(Tally { incomplete: cut(seed), ..diverging(&[]) }));
         let ends: Vec<_> = found.iter().map(|found| (found.verdict, found.runs)).collect();
-        assert_eq!(ends, [(ConformVerdict::Ok, 100), (ConformVerdict::Incomplete, 100)]);
+        assert_eq!(ends, [(Verdict::Ok, 100), (Verdict::Incomplete, 100)]);
     }
 }

@@ -37,7 +37,7 @@ pub enum Fault {
 }
 
 /// Rates and sizes of faults.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
     /// Probability, per mille, that a message is lost.
     pub loss: u16,
@@ -68,7 +68,7 @@ pub struct Faults {
 }
 
 /// A fault of a node or of the network that recurs at random times.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecurringFault {
     /// Mean time between two occurrences; zero for never.
     pub every: Duration,
@@ -142,22 +142,8 @@ impl RecurringFault {
 
 impl Faults {
     /// Returns settings without faults.
-    pub const fn none() -> Self {
-        Self {
-            loss: 0,
-            duplication: 0,
-            delay: 0,
-            longest_delay: Duration::ZERO,
-            partition: RecurringFault::NEVER,
-            one_way_partition: RecurringFault::NEVER,
-            drift: 0,
-            jump: RecurringFault::NEVER,
-            crash: RecurringFault::NEVER,
-            torn_write: 0,
-            full_disk: RecurringFault::NEVER,
-            failing_disk: RecurringFault::NEVER,
-            down: Duration::ZERO,
-        }
+    pub fn none() -> Self {
+        Self::default()
     }
 
     /// Returns settings with all faults. A run of a few seconds sees most of them, and nodes can still make progress.

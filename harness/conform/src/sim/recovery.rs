@@ -4,7 +4,7 @@
 //! [`Core::compact`] shorten. No node ever reads them, and the check has its own random stream, so it changes no run.
 
 use super::SimRng;
-use crate::outcome::FoundDivergence;
+use crate::mismatch::FoundDivergence;
 use proofmark_check::state_text::changes;
 use proofmark_core::{Core, NodeId};
 use proofmark_vocabulary::{Change, Value};
@@ -161,14 +161,8 @@ impl<'a, C: Core> RecoveryCheck<'a, C> {
             Logs { is_compacted: false, .. } => "a checkpoint",
             _ => "a checkpoint and `Core::compact`",
         };
-        FoundDivergence {
-            property: SAME_RECOVERY.to_owned(),
-            evidence: SAME_RECOVERY.to_owned(),
-            event: Some(event),
-            explanation: Some(format!("after {cause}, node {node} recovers differently than from its full log: {why}")),
-            events: self.events,
-            ..FoundDivergence::default()
-        }
+        let explanation = format!("after {cause}, node {node} recovers differently than from its full log: {why}");
+        FoundDivergence { events: self.events, ..FoundDivergence::new(SAME_RECOVERY, event, explanation) }
     }
 }
 

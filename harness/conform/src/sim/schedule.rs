@@ -5,22 +5,22 @@ use super::disk::Disk;
 use super::network::Network;
 use super::queue::{EventQueue, QueueKey};
 use super::{Fault, FaultCounts, Faults, Options, SimEvent, SimRng};
-use crate::cluster::{Cluster, Envelope, Event, Member, System};
+use crate::cluster::{Envelope, Event, Member, Setup};
 use proofmark_core::{Core, NodeId, Output, Time};
 use std::time::Duration;
 
 /// A run between two events.
-pub(super) struct Schedule<'a, S: System> {
-    cluster: &'a Cluster<S>,
+pub(super) struct Schedule<'a, C: Core> {
+    setup: &'a Setup<C>,
     options: &'a Options,
     /// The faults that are currently enabled.
     faults: Faults,
     rng: SimRng,
     fired: FaultCounts,
     now: u64,
-    machines: Vec<Machine<S::Core>>,
+    machines: Vec<Machine<C>>,
     network: Network,
-    queue: EventQueue<Pending<S::Core>>,
+    queue: EventQueue<Pending<C>>,
     crashes: u32,
     faults_ended: Option<Duration>,
 }
@@ -59,20 +59,20 @@ pub(super) struct Completed<C: Core> {
     replies: Vec<C::Reply>,
 }
 
-impl<'a, S: System> Schedule<'a, S> {
+impl<'a, C: Core> Schedule<'a, C> {
     /// Starts the nodes, and schedules the first faults and the first request.
-    pub(super) fn new(cluster: &'a Cluster<S>, options: &'a Options) -> Self {
+    pub(super) fn new(setup: &'a Setup<C>, options: &'a Options) -> Self {
         let mut rng = SimRng::of(options.seed, "schedule");
-        let faults = options.faults.drawn::<S::Core>(&mut rng);
+        let faults = options.faults.drawn::<C>(&mut rng);
         let machine = |_: &_| Machine {
             member: Member::empty(),
             clock: Clock::drawn(faults.drift, &mut rng),
             disk: Disk::default(),
             alarms: Vec::new(),
         };
-        let machines: Vec<_> = cluster.configs.iter().map(machine).collect();
+        let machines: Vec<_> = setup.configs.iter().map(machine).collect();
         let mut schedule = Self {
-            cluster,
+            setup,
             options,
             // No fault comes before the run, whose first state is the model's.
             faults: Faults::none(),
@@ -85,7 +85,7 @@ impl<'a, S: System> Schedule<'a, S> {
             crashes: 0,
             faults_ended: None,
         };
-        for node in (0..).map(NodeId).take(cluster.configs.len()) {
+        for node in (0..).map(NodeId).take(setup.configs.len()) {
             // What is sent is on its way, and no happening.
             schedule.input(Event::Restart(node));
         }
@@ -98,7 +98,7 @@ impl<'a, S: System> Schedule<'a, S> {
     pub(super) fn fork(&mut self, seed: u64) {
         self.rng = SimRng::of(seed, "fork");
         self.queue.cancel(|due| matches!(due, Pending::RecurringFault(..)));
-        let faults = self.options.faults.drawn::<S::Core>(&mut self.rng).intensified(&mut self.rng);
+        let faults = self.options.faults.drawn::<C>(&mut self.rng).intensified(&mut self.rng);
         self.enable(faults);
     }
 
@@ -124,14 +124,14 @@ impl<'a, S: System> Schedule<'a, S> {
     }
 
     /// Removes the next entry from the queue, and advances the time to it.
-    pub(super) fn next(&mut self) -> Option<Pending<S::Core>> {
+    pub(super) fn next(&mut self) -> Option<Pending<C>> {
         let (at, due) = self.queue.pop()?;
         self.now = at;
         Some(due)
     }
 
     /// Executes an entry of the queue. Returns the event of the cluster, if it causes one.
-    pub(super) fn execute(&mut self, due: Pending<S::Core>) -> Option<Completed<S::Core>> {
+    pub(super) fn execute(&mut self, due: Pending<C>) -> Option<Completed<C>> {
         match due {
             Pending::Arrival(envelope) => {
                 let arrives = self.network.lets_through(envelope.from, envelope.to, &mut self.fired);
@@ -165,7 +165,7 @@ impl<'a, S: System> Schedule<'a, S> {
     }
 
     /// Returns the public view of a completed event.
-    pub(super) fn sim_event<'b>(&'b self, done: &'b Completed<S::Core>) -> SimEvent<'b, S::Core> {
+    pub(super) fn sim_event<'b>(&'b self, done: &'b Completed<C>) -> SimEvent<'b, C> {
         let Completed { event, clock, sent, replies } = done;
         let (at, node) = (Duration::from_nanos(self.now), event.node());
         let after = &self.machines[node.index()].member;
@@ -178,23 +178,23 @@ impl<'a, S: System> Schedule<'a, S> {
     }
 
     /// Schedules an entry after `wait` nanoseconds.
-    fn after(&mut self, wait: u64, due: Pending<S::Core>) -> QueueKey {
+    fn after(&mut self, wait: u64, due: Pending<C>) -> QueueKey {
         self.queue.enter(self.now.saturating_add(wait), due)
     }
 
     /// Returns the next request: the system's request with this index or, if clients make them at any time, a random
     /// possible one.
-    fn request(&mut self, index: usize) -> Option<(NodeId, <S::Core as Core>::Request)> {
-        let Some(possible) = self.cluster.at_any_time else { return self.cluster.requests.get(index).cloned() };
+    fn request(&mut self, index: usize) -> Option<(NodeId, C::Request)> {
+        let Some(possible) = self.setup.at_any_time else { return self.setup.requests.get(index).cloned() };
         let core = |node: NodeId| self.machines.get(node.index())?.member.core.as_ref();
-        let offered: Vec<_> = self.cluster.offered(possible, core).collect();
+        let offered: Vec<_> = self.setup.offered(possible, core).collect();
         let index = self.rng.index(offered.len())?;
         Some(offered[index].clone())
     }
 
     /// Schedules the request with this index or, after the last one, the end of faults.
     fn client(&mut self, index: usize) {
-        let all = if self.cluster.at_any_time.is_some() { self.options.requests } else { self.cluster.requests.len() };
+        let all = if self.setup.at_any_time.is_some() { self.options.requests } else { self.setup.requests.len() };
         let (wait, due) = if index < all {
             (self.options.pause, Pending::Request(index))
         } else {
@@ -206,9 +206,9 @@ impl<'a, S: System> Schedule<'a, S> {
 
     /// Delivers an event to its node, and applies the effects unless the write fails. Returns `None` if the node is
     /// down or does not exist.
-    fn input(&mut self, event: Event<S::Core>) -> Option<Completed<S::Core>> {
+    fn input(&mut self, event: Event<C>) -> Option<Completed<C>> {
         let node = event.node();
-        let spare = self.crashes < self.cluster.crashes;
+        let spare = self.crashes < self.setup.crashes;
         let machine = self.machines.get_mut(node.index())?;
         if matches!(event, Event::Restart(_)) && machine.member.core.is_none() {
             machine.clock.start(self.now, &mut self.rng);
@@ -217,7 +217,7 @@ impl<'a, S: System> Schedule<'a, S> {
             }
         }
         let clock = machine.clock.show(self.now);
-        let effects = machine.member.take(&self.cluster.configs[node.index()], clock, event.clone())?;
+        let effects = machine.member.take(&self.setup.configs[node.index()], clock, event.clone())?;
         // Every crash that there may be has been: disks are sound from now on.
         let (disk, torn) = if spare { (machine.disk.clone(), self.faults.torn_write) } else { (Disk::default(), 0) };
         let mut write = disk.write(self.now, torn, &mut self.rng, &mut self.fired);
@@ -237,7 +237,7 @@ impl<'a, S: System> Schedule<'a, S> {
         Some(done)
     }
 
-    fn apply_outputs(&mut self, done: &mut Completed<S::Core>, output: Output<S::Core>) {
+    fn apply_outputs(&mut self, done: &mut Completed<C>, output: Output<C>) {
         let node = done.event.node();
         match output {
             Output::Send { to, message } => {
@@ -263,7 +263,7 @@ impl<'a, S: System> Schedule<'a, S> {
     }
 
     /// Injects a fault into the network or a random node.
-    fn inject(&mut self, fault: Fault, length: Duration) -> Option<Completed<S::Core>> {
+    fn inject(&mut self, fault: Fault, length: Duration) -> Option<Completed<C>> {
         let length = self.rng.about(length);
         let until = self.now.saturating_add(length);
         if matches!(fault, Fault::Partition | Fault::OneWayPartition) {
@@ -284,7 +284,7 @@ impl<'a, S: System> Schedule<'a, S> {
                     self.queue.arm(machine, NodeId(node as u16), timer, at, self.now);
                 }
             }
-            Fault::Crash if machine.member.core.is_some() && self.crashes < self.cluster.crashes => {
+            Fault::Crash if machine.member.core.is_some() && self.crashes < self.setup.crashes => {
                 let (node, clock) = (NodeId(node as u16), machine.clock.show(self.now));
                 self.fired.count(Fault::Crash);
                 self.stop(node);

@@ -4,7 +4,7 @@ use super::judge::{Compared, Judge};
 use super::node::Step;
 use super::{Event, Node, Protocol};
 use crate::alignment::{AlignedEvent, AlignedInstance, AlignedRun, AlignmentVerdict};
-use crate::trace::{AllowedState, Difference};
+use crate::mismatch::{AllowedState, Difference};
 use proofmark_check::internal::compact;
 use proofmark_vocabulary::{Change, Describe, Divergence, Value};
 

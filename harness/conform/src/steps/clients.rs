@@ -1,9 +1,9 @@
 //! A simulated run as its clients see it.
 
 use super::{Event, Node};
-use crate::history::{History, Linearizability, OperationId, Sequential, linearize};
 use crate::links::{BUDGET, why_not_linearizable};
 use proofmark_core::Core;
+use proofmark_history::{History, Linearizability, OperationId, Sequential, linearize};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A simulated run, as clients and applications see it.

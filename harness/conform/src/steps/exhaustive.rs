@@ -4,14 +4,14 @@ use super::links::build;
 use super::missing::Missing;
 use super::{Cluster, Event, Protocol, REFINES, State, TAKES_ALL};
 use crate::counts::Counts;
-use crate::links::{Link, LinkResult, Plan};
-use crate::mismatch::Mismatch;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::links::{Link, LinkResult, Plan, find_violation};
+use crate::outcome::{Conformance, FoundDivergence};
+use proofmark_base::Verdict;
+use proofmark_check::Watch;
 use proofmark_check::counterexample_file::{self, Saved};
-use proofmark_check::verdict::{CheckRequest, Judgement};
-use proofmark_check::{Engine, Options, Watch, check};
+use proofmark_check::verdict::Judgement;
 use proofmark_input::names::InputError;
-use proofmark_vocabulary::{Constants, Model};
+use proofmark_vocabulary::Model;
 use std::sync::Arc;
 
 /// Takes the steps of a kept counterexample, as long as they are possible and `see` returns true for the state before
@@ -35,20 +35,6 @@ pub(super) fn follow<P: Protocol>(
     state
 }
 
-/// The cluster of a protocol with these constants, as a counterexample names it.
-pub(super) fn check_request<P: Protocol>(plan: &Plan<'_>, constants: Constants) -> CheckRequest {
-    CheckRequest {
-        model: format!("{}.cluster", P::NAME),
-        bound: P::bounds()[0].name.to_owned(),
-        constants,
-        mutant: plan.mutant.map(ToOwned::to_owned),
-        expected: Vec::new(),
-        engine: Engine::Native,
-        threads: 1,
-        symmetry: false,
-    }
-}
-
 /// Explores the cluster of model-driven testing up to the first violation of a property.
 fn explore<P: Protocol>(
     plan: &Plan<'_>,
@@ -56,11 +42,9 @@ fn explore<P: Protocol>(
     watch: &dyn Watch,
 ) -> Result<(Arc<Cluster<P>>, Judgement), InputError> {
     let (cluster, constants) = build::<P>(plan, P::driven())?;
-    let (cluster, check_request) = (Arc::new(cluster), check_request::<P>(plan, constants));
-    let options = Options { fail_fast: true, ..Options::default() };
-    let refused = |why| InputError::new(format!("{}: {why}", P::NAME));
-    let outcome = check(&cluster, |name| name == property, &options, watch).map_err(refused)?;
-    Ok((cluster, Judgement::new(check_request, outcome, &|_, _| None)))
+    let (cluster, request) = (Arc::new(cluster), plan.request(P::NAME, P::bounds()[0].name, constants));
+    let judgement = find_violation(&cluster, &|name| name == property, request, watch)?;
+    Ok((cluster, judgement))
 }
 
 /// Checks refinement: compares the steps of the code with the model.
@@ -91,28 +75,18 @@ fn conclude(mut found: Conformance, judgement: &Judgement, missing: &dyn Fn(&Sav
     found.seconds = judgement.seconds;
     let kept = counterexample_file::counterexamples(judgement).next();
     if let Some((id, saved)) = &kept {
-        let missing = missing(saved);
-        let step = missing.as_ref();
         let why = "no event of the code takes this step";
-        found.verdict = ConformVerdict::Diverged;
-        found.divergence = Some(FoundDivergence {
-            at: "a step of the model".to_owned(),
-            property: TAKES_ALL.to_owned(),
-            evidence: step.map_or(TAKES_ALL, |missing| missing.kind).to_owned(),
-            id: id.clone(),
-            event: step.map(|missing| format!("{why}: {}", missing.action)),
-            explanation: step.map(|missing| format!("the step is enabled in {}", missing.at)),
-            mismatch: step.map_or_default(|missing| Mismatch::MissingStep {
-                why: why.to_owned(),
-                action: missing.action.clone(),
-            }),
-            events: saved.steps.len() - 1,
-            ..FoundDivergence::default()
-        });
+        let divergence = missing(saved).map_or_else(
+            || FoundDivergence::new(TAKES_ALL, None, None),
+            |Missing { kind, action, at }| FoundDivergence::of_missing_step(kind, why, action, &at),
+        );
+        found.verdict = Verdict::Diverged;
+        let (at, id, events) = ("a step of the model".to_owned(), id.clone(), saved.steps.len() - 1);
+        found.divergence = Some(FoundDivergence { at, id, events, ..divergence });
     } else if !judgement.complete {
-        found.verdict = ConformVerdict::Incomplete;
+        found.verdict = Verdict::Incomplete;
     } else if found.witnessed.is_empty() {
-        found.verdict = ConformVerdict::Vacuous;
+        found.verdict = Verdict::Vacuous;
     }
     (found, kept)
 }

@@ -1,12 +1,10 @@
 //! A protocol's code as the simulator runs it.
 
 use super::node::Writer;
-use super::{Event, Node, Protocol};
-use crate::cluster::{Cluster, Envelope, RequestFilter, System};
-use crate::links::CodeMutant;
+use super::{Event, Node, Protocol, Scenario};
+use crate::cluster::{Envelope, RequestFilter, Setup};
 use crate::sim::Fault;
 use proofmark_core::{Core, Effects, Input, NodeId, Output, Time, Wait};
-use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -97,62 +95,18 @@ impl<C: Core> Framed<C> {
     }
 }
 
-/// A protocol's cluster for the simulator.
-#[derive(Clone)]
-pub(super) struct Simulated<P: Protocol> {
-    pub(super) protocol: P,
-    /// The requests of the run in order, if the scenario numbers them.
-    pub(super) numbered: Option<Vec<(NodeId, <P::Core as Core>::Request)>>,
-}
-
-impl<P: Protocol> System for Simulated<P> {
-    type Core = Framed<P::Core>;
-    type Bug = P::Bug;
-
-    const NAME: &'static str = P::NAME;
-    const ABOUT: &'static str = P::ABOUT;
-    const MUTANTS: &'static [CodeMutant<P::Bug>] = P::MUTANTS;
-
-    fn constants() -> Vec<Constant> {
-        P::constants()
-    }
-
-    fn bounds() -> Vec<Bound> {
-        P::bounds()
-    }
-
-    fn new(constants: &Constants, bug: Option<P::Bug>) -> Result<Self, ConstantError> {
-        P::new(constants, bug).map(|protocol| Self { protocol, numbered: None })
-    }
-
-    fn configs(&self) -> Vec<(NodeId, <P::Core as Core>::Config, bool)> {
-        let scenario = self.protocol.scenario();
-        let config = |(id, config)| (id, config, scenario.syncs_later);
-        (0..).map(NodeId).zip(scenario.configs).map(config).collect()
-    }
-
-    fn requests(&self) -> Vec<(NodeId, <P::Core as Core>::Request)> {
-        self.numbered.clone().unwrap_or_else(|| self.protocol.scenario().requests)
-    }
-
-    /// Clients also ask nodes that refuse.
-    fn at_any_time(&self) -> Option<RequestFilter<Self::Core>> {
-        if self.numbered.is_some() {
-            return None;
-        }
-        Some(|framed, request| framed.node.core().is_none_or(|core| P::is_possible(core, request)))
-    }
-
-    /// `Framed` has records even if the protocol has none.
-    fn crashes(&self) -> u32 {
-        if Fault::of::<P::Core>().any(|fault| fault == Fault::Crash) { u32::MAX } else { 0 }
-    }
-
-    fn is_simulated(&self) -> bool {
-        true
-    }
-
-    fn claims(&self) -> Vec<Temporal<Cluster<Self>>> {
-        Vec::new()
+/// Returns the nodes and requests for the simulated run of a seed.
+pub(super) fn setup<P: Protocol>(scenario: &Scenario<P::Core>, seed: u64) -> Setup<Framed<P::Core>> {
+    let config = |(id, config): (_, &_)| (id, Clone::clone(config), scenario.syncs_later);
+    let numbered = scenario.numbered_requests(seed);
+    // Clients also ask nodes that refuse.
+    let is_possible: RequestFilter<Framed<P::Core>> =
+        |framed, request| framed.node.core().is_none_or(|core| P::is_possible(core, request));
+    Setup {
+        configs: (0..).map(NodeId).zip(&scenario.configs).map(config).collect(),
+        at_any_time: numbered.is_none().then_some(is_possible),
+        requests: numbered.unwrap_or_else(|| scenario.requests.clone()),
+        // `Framed` has records even if the protocol has none.
+        crashes: if Fault::of::<P::Core>().any(|fault| fault == Fault::Crash) { u32::MAX } else { 0 },
     }
 }

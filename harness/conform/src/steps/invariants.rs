@@ -3,7 +3,8 @@
 use super::Protocol;
 use super::links::build;
 use crate::links::Plan;
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::outcome::{Conformance, FoundDivergence};
+use proofmark_base::Verdict;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::steps_text::UNSTYLED;
 use proofmark_check::verdict::Judgement;
@@ -56,18 +57,13 @@ fn conclude(bound: &str, outcome: &Outcome, found: &mut Conformance) -> bool {
     let violated = outcome.properties.iter().find_map(|property| Some((&property.name, property.counterexample()?)));
     if let Some((name, behaviour)) = violated {
         let steps = UNSTYLED.behaviour(&behaviour.steps, None).join("\n  ");
-        found.verdict = ConformVerdict::Violated;
-        found.divergence = Some(FoundDivergence {
-            at: bound.to_owned(),
-            property: name.clone(),
-            evidence: name.clone(),
-            event: Some("the code follows the model, so correct the model first".to_owned()),
-            explanation: Some(format!("the model violates its own property at this bound:\n  {steps}")),
-            events: behaviour.steps.len() - 1,
-            ..FoundDivergence::default()
-        });
+        found.verdict = Verdict::Violated;
+        let advice = "the code follows the model, so correct the model first".to_owned();
+        let why = format!("the model violates its own property at this bound:\n  {steps}");
+        let (at, events) = (bound.to_owned(), behaviour.steps.len() - 1);
+        found.divergence = Some(FoundDivergence { at, events, ..FoundDivergence::new(name, advice, why) });
     } else if let Some(cut) = &outcome.cut {
-        found.verdict = ConformVerdict::Incomplete;
+        found.verdict = Verdict::Incomplete;
         if !matches!(cut, Cut::Interrupted) {
             *found
                 .left_out

@@ -1,14 +1,15 @@
 //! The links of a protocol.
 
 use super::alignment::Aligner;
-use super::exhaustive::{check_request, drive, follow, refine};
+use super::exhaustive::{drive, follow, refine};
 use super::invariants::check_invariants;
 use super::node::sent;
 use super::runs::{client_events, judge, run, shortest};
 use super::{Cluster, Event, Protocol, REFINES, Recorder, TAKES_ALL, trace};
 use crate::alignment::AlignedRun;
-use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk, planted};
+use crate::links::{GuardMutation, Link, LinkResult, Links, Plan, Seeds, Shrunk};
 use crate::mismatch::Mismatch;
+use crate::mutant::planted;
 use crate::outcome::Conformance;
 use crate::sim::{self, Course};
 use proofmark_check::counterexample_file::{self, Saved};
@@ -17,16 +18,26 @@ use proofmark_check::{Counterexample, Step, Watch};
 use proofmark_input::excerpt::FileError;
 use proofmark_input::names::InputError;
 use proofmark_row::internal::choose_constants;
-use proofmark_vocabulary::{Catalogued, Change, Constants, Describe, Model, Value};
+use proofmark_vocabulary::{Catalogued, Change, Constants, Model, Value};
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
 
 /// Returns the links of a protocol, with its type erased.
 pub fn links_of<P: Protocol>() -> Box<dyn Links> {
-    Box::new(StepLinks::<P>(PhantomData))
+    Box::new(StepLinks::<P> { check_model: check_invariants::<P>, protocol: PhantomData })
 }
 
-struct StepLinks<P>(PhantomData<fn() -> P>);
+/// Returns the links of a protocol whose model has constants. They never search that model, so no search is compiled
+/// for it.
+pub(crate) fn links_without_model<P: Protocol>() -> Box<dyn Links> {
+    assert!(!P::Model::constants().is_empty(), "the invariants of the model of {} would not be checked", P::NAME);
+    Box::new(StepLinks::<P> { check_model: |_, _, _| Ok(()), protocol: PhantomData })
+}
+
+struct StepLinks<P> {
+    check_model: fn(&[Judgement], &mut Conformance, &dyn Watch) -> Result<(), InputError>,
+    protocol: PhantomData<fn() -> P>,
+}
 
 /// Returns the cluster for the run of a seed.
 fn cluster<P: Protocol>(plan: &Plan<'_>, seed: u64) -> Result<Cluster<P>, InputError> {
@@ -50,12 +61,18 @@ pub(super) fn build<P: Protocol>(
     Ok((Cluster::judged_by(protocol, model), constants))
 }
 
+/// Returns the cluster of a stored counterexample.
+fn cluster_of<P: Protocol>(saved: &Saved) -> Result<Cluster<P>, InputError> {
+    let plan = Plan { mutant: saved.mutant.as_deref(), set: &saved.settings(), ..Plan::default() };
+    Ok(build(&plan, Vec::new())?.0)
+}
+
 /// Shortens a run, and keeps it as a counterexample of the cluster. `None` if it needs a clock or
 /// numbered requests, which clusters do not have.
 fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, course: &Course) -> Result<Option<Shrunk>, InputError> {
     let (cluster, constants) = build::<P>(plan, P::simulated(course.seed))?;
     let mut state = cluster.init_states().swap_remove(0);
-    let mut steps = vec![Step { action: None, kind: None, state: cluster.value(&state) }];
+    let mut steps = vec![Step::of(&cluster, None, &state)];
     let mut why = None;
     for event in shortest(&cluster, course) {
         if matches!(&event, Event::Receive(message) if state.network().all(|sent| sent != message)) {
@@ -68,14 +85,14 @@ fn shrunk_counterexample<P: Protocol>(plan: &Plan<'_>, course: &Course) -> Resul
         let step = cluster.step(node, &event);
         let judged = step.and_then(|step| cluster.judge().decide(node, &event, &step));
         why = judged.and_then(Result::err);
-        let (action, kind) = (Some(event.in_words()), Some(cluster.action_kinds()[event.kind()].to_owned()));
-        let Some(next) = cluster.next_state(&state, event) else { break };
+        let Some(next) = cluster.next_state(&state, event.clone()) else { break };
         state = next;
-        steps.push(Step { action, kind, state: cluster.value(&state) });
+        steps.push(Step::of(&cluster, Some(&event), &state));
     }
     let Some(why) = why else { return Ok(None) };
     let found = Counterexample { steps, back_to: None, explanation: Some(why.to_string()) };
-    let kept = counterexample_file::keep(&check_request::<P>(plan, constants), REFINES, "refinement", found);
+    let kept =
+        counterexample_file::keep(&plan.request(P::NAME, P::bounds()[0].name, constants), REFINES, "refinement", found);
     Ok(Some(Shrunk { kept, mismatch: Mismatch::from(&why), drawing: None }))
 }
 
@@ -148,7 +165,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         found: &mut Conformance,
         watch: &dyn Watch,
     ) -> Result<(), InputError> {
-        check_invariants::<P>(explored, found, watch)
+        (self.check_model)(explored, found, watch)
     }
 
     fn failed_run(&self, plan: &Plan<'_>, found: &Conformance) -> Result<Vec<String>, InputError> {
@@ -172,9 +189,7 @@ impl<P: Protocol> Links for StepLinks<P> {
         if saved.property != TAKES_ALL {
             return None;
         }
-        let set = saved.settings();
-        let plan = Plan { mutant: saved.mutant.as_deref(), set: &set, ..Plan::default() };
-        let (cluster, _) = build::<P>(&plan, Vec::new()).ok()?;
+        let cluster = cluster_of::<P>(saved).ok()?;
         let missing = cluster.missing(&follow(&cluster, saved, |_, _| true))?;
         Some(format!("after the last event, no event of the code takes this step: {}", missing.action))
     }
@@ -229,9 +244,7 @@ impl<P: Protocol> Links for StepLinks<P> {
     }
 
     fn beside_kept(&self, saved: &Saved) -> Result<AlignedRun, InputError> {
-        let set = saved.settings();
-        let plan = Plan { mutant: saved.mutant.as_deref(), set: &set, ..Plan::default() };
-        let (cluster, _) = build::<P>(&plan, Vec::new())?;
+        let cluster = cluster_of::<P>(saved)?;
         let mut shown = Aligner::new(cluster.judge());
         follow(&cluster, saved, |state, event| {
             let step = cluster.step(state.shared(event.node()), event);

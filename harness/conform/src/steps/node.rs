@@ -2,7 +2,7 @@
 
 use super::Event;
 use super::shared::Shared;
-use crate::cluster::Envelope;
+use crate::cluster::{Envelope, arrow};
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Symmetric, Time};
 use proofmark_vocabulary::{Message, Scene};
 use std::collections::{BTreeSet, VecDeque};
@@ -272,11 +272,6 @@ impl<C: Core> Step<C> {
         }
         scene
     }
-}
-
-/// A message between nodes, to be drawn.
-pub(super) fn arrow<M: Debug>(sent: &Envelope<M>) -> Message {
-    scene_message(sent.from.index(), sent.to.index(), &sent.message)
 }
 
 fn scene_message(from: usize, to: usize, what: &impl Debug) -> Message {

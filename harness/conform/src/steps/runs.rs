@@ -1,11 +1,11 @@
 //! Simulated runs: trace validation checks each step, and client histories check the replies.
 
-use super::framed::{Alarm, Framed, Simulated};
+use super::framed::{Alarm, Framed, setup};
 use super::judge::Judge;
 use super::node::{Step, sent};
 use super::nodes::Nodes;
 use super::{Cluster, Event, ModelAction, Node, ObservedEvent, Protocol, REFINES, Run};
-use crate::cluster::{Cluster as SimulatedCluster, Envelope, Event as ClusterEvent};
+use crate::cluster::Event as ClusterEvent;
 use crate::links::{Features, Link, Tally, feature, options, variants};
 use crate::outcome::FoundDivergence;
 use crate::sim::{self, Course, RecoveryCheck, Summary};
@@ -29,7 +29,7 @@ pub const FAULT_FREE_PERIOD: Duration = Duration::from_secs(15);
 const FAULT_PERIOD: Duration = Duration::from_secs(20);
 
 /// The actions that explain a step, or why there are none.
-type Verdict<P> = Result<Vec<ModelAction<P>>, Divergence>;
+type Explained<P> = Result<Vec<ModelAction<P>>, Divergence>;
 
 /// The steps that a node has taken since it last changed. Most steps of a run, such as heartbeats, repeat one of them.
 struct Idle<P: Protocol>(Vec<IdleStep<P>>);
@@ -37,7 +37,7 @@ struct Idle<P: Protocol>(Vec<IdleStep<P>>);
 struct IdleStep<P: Protocol> {
     event: Event<P::Core>,
     outputs: Vec<Output<P::Core>>,
-    verdict: Option<Verdict<P>>,
+    verdict: Option<Explained<P>>,
 }
 
 impl<P: Protocol> Idle<P> {
@@ -48,7 +48,7 @@ impl<P: Protocol> Idle<P> {
         before: &Node<P::Core>,
         event: &Event<P::Core>,
         step: &Step<P::Core>,
-    ) -> Option<Verdict<P>> {
+    ) -> Option<Explained<P>> {
         if judge.code.scenario.relies_on_clocks || *before != *step.after {
             self.0.clear();
             return judge.decide(before, event, step);
@@ -66,7 +66,12 @@ impl<P: Protocol> Idle<P> {
 
 impl Tally {
     /// Counts the verdict on a step of a run.
-    pub(super) fn step<P: Protocol>(&mut self, judge: &Judge<P>, event: &Event<P::Core>, verdict: Option<&Verdict<P>>) {
+    pub(super) fn step<P: Protocol>(
+        &mut self,
+        judge: &Judge<P>,
+        event: &Event<P::Core>,
+        verdict: Option<&Explained<P>>,
+    ) {
         self.steps += 1;
         match verdict {
             None => self.undecided += 1,
@@ -92,23 +97,14 @@ impl Tally {
 
 /// Returns a divergence without its place.
 pub(super) fn fault(evidence: &str, events: u64, event: String, why: String) -> FoundDivergence {
-    FoundDivergence {
-        property: evidence.to_owned(),
-        evidence: evidence.to_owned(),
-        event: Some(event),
-        explanation: Some(why),
-        events: events as usize,
-        ..FoundDivergence::default()
-    }
+    FoundDivergence { events: events as usize, ..FoundDivergence::new(evidence, event, why) }
 }
 
 /// An event of the simulator as events of a cluster. A node that stops while it writes has written all of a step or
 /// none.
 fn events<C: Core>(event: &ClusterEvent<Framed<C>>) -> Vec<Event<C>> {
     match event {
-        ClusterEvent::Receive(Envelope { from, to, message }) => {
-            vec![Event::Receive(Envelope { from: *from, to: *to, message: message.clone() })]
-        }
+        ClusterEvent::Receive(message) => vec![Event::Receive(message.clone())],
         ClusterEvent::Request(node, request) => vec![Event::Request(*node, request.clone())],
         ClusterEvent::Fire(node, Alarm::Timer(timer)) => vec![Event::Fire(*node, timer.clone())],
         ClusterEvent::Fire(node, Alarm::Synced) => vec![Event::Sync(*node)],
@@ -144,8 +140,7 @@ pub(super) fn run<P: Protocol>(
     };
     // The nodes have started before the first event of the simulator.
     let _ = starts.map(|start| take(Time::default(), start, None)).try_for_each(|flow| flow);
-    let numbered = cluster.scenario().numbered_requests(seed);
-    let simulated = SimulatedCluster::of(Simulated { protocol: cluster.protocol().clone(), numbered });
+    let simulated = setup::<P>(cluster.scenario(), seed);
     let requests = cluster.scenario().requests_per_run;
     let mut options = sim::Options {
         most_events: MAX_EVENTS,
@@ -213,7 +208,7 @@ pub(super) fn judge<P: Protocol>(
         let run = Run::new(steps, nodes);
         let verdict = cluster.protocol().judge_run(&run);
         if run.is_incomplete() {
-            found.mark_incomplete(Link::ClientHistories);
+            found.incomplete.insert(Link::ClientHistories);
         }
         verdict
     };

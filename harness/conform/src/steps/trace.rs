@@ -10,8 +10,9 @@ use super::runs::fault;
 use super::{Cluster, Event, Node, Protocol, Scenario};
 use crate::cluster::Envelope;
 use crate::links::{Link, Plan, Tally};
-use crate::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use crate::outcome::{Conformance, FoundDivergence};
 use crate::trace::{Header, in_header, read_lines, settings, write_lines};
+use proofmark_base::Verdict;
 use proofmark_check::internal::compact;
 use proofmark_core::{Core, NodeId, Time};
 use proofmark_input::excerpt::{FileError, Wrong};
@@ -189,9 +190,9 @@ fn conclude(
     let divergence = judged.divergences.remove(&Link::TraceValidation).or(unrepeated);
     found.divergence = divergence.map(|found| FoundDivergence { at: format!("event {seq} of node {node}"), ..found });
     found.verdict = match (&found.divergence, found.steps) {
-        (Some(_), _) => ConformVerdict::Diverged,
-        (None, 0) => ConformVerdict::Vacuous,
-        (None, _) => ConformVerdict::Ok,
+        (Some(_), _) => Verdict::Diverged,
+        (None, 0) => Verdict::Vacuous,
+        (None, _) => Verdict::Ok,
     };
     found.left_out = judged.left_out();
     found.witnessed = judged.validated.witnessed;

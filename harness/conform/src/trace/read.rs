@@ -88,26 +88,15 @@ fn foreign(text: &str, first: &str) -> Option<Wrong> {
 
 /// Whether a line is an event as etcd's raft library traces it: see `tla/README.md` in its repository.
 fn is_of_etcd(line: &str) -> bool {
-    #[derive(Deserialize)]
-    struct Logged {
-        #[serde(rename = "event")]
-        _event: TracingEvent,
-    }
-    #[derive(Deserialize)]
-    struct TracingEvent {
-        #[serde(rename = "name")]
-        _name: String,
-        #[serde(rename = "nid")]
-        _node: String,
-    }
-    serde_json::from_str::<Logged>(line).is_ok()
+    serde_json::from_str::<Json>(line)
+        .is_ok_and(|line| ["name", "nid"].iter().all(|key| line["event"][key].is_string()))
 }
 
 /// Returns the events of a trace whose header was read.
 ///
 /// # Errors
 /// If a line is damaged or lost, or names what the mapping does not have.
-pub fn read<M: Mapping>(mapping: &M, text: &str) -> Result<TraceOf<M>, Wrong> {
+pub(crate) fn read<M: Mapping>(mapping: &M, text: &str) -> Result<TraceOf<M>, Wrong> {
     let fits = |line: &LineOf<M>| names_fields(mapping, line);
     let (lines, nodes) = read_lines(text, fits, |line| (line.node, line.seq))?;
     Ok(Trace { lines, nodes })

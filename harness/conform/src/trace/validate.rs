@@ -8,24 +8,21 @@
 use super::{LineOf, named};
 use crate::cluster::{Envelope, Event};
 use crate::mapping::{Field, Mapping, MessageOf, SpecAction, SpecState, crash_of, explanations, initial, take};
-use crate::mismatch::Alternative;
+use crate::mismatch::{AllowedState, Alternative, Difference};
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::compact;
 use proofmark_core::NodeId;
 use proofmark_vocabulary::{Describe, Model, Value};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::ops::RangeInclusive;
 
 /// Coverage of a trace that the model explains.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TraceCoverage {
+pub(crate) struct TraceCoverage {
     /// Number of events that each kind of the model's actions explained.
     pub witnessed: BTreeMap<&'static str, u64>,
     /// The fields of the model's state that were compared, and how often each.
     pub compared: BTreeMap<&'static str, u64>,
-    /// Number of instances.
-    pub instances: usize,
 }
 
 impl TraceCoverage {
@@ -36,13 +33,12 @@ impl TraceCoverage {
                 *counts.entry(name).or_default() += times;
             }
         }
-        self.instances += other.instances;
     }
 }
 
 /// The first event that no behaviour of the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TraceMismatch {
+pub(crate) struct TraceMismatch {
     /// Whether the mismatch is certain. It is not if lost lines left too many possible states to check.
     pub certain: bool,
     /// Index of the event in the trace.
@@ -59,53 +55,9 @@ pub struct TraceMismatch {
     pub allowed: Vec<AllowedState>,
 }
 
-/// A state that the model allows after an event, with the code's differences from it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AllowedState {
-    /// The actions that lead to the state; empty for a stuttering step.
-    pub actions: Vec<String>,
-    /// The state.
-    pub value: Value,
-    /// The fields that differ.
-    pub differences: Vec<Difference>,
-}
-
-/// A field in which the code differs from its model.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
-    /// The model's variable that contains the field; `sent` for a message.
-    pub variable: String,
-    /// The field, or the message.
-    pub field: String,
-    /// The value in the code; `None` for a message that only the code sent.
-    pub code: Option<Value>,
-    /// The value in the model; `None` for a message that only the code sent.
-    pub model: Option<Value>,
-    /// The receiver of the message.
-    to: Option<NodeId>,
-}
-
-impl Difference {
-    /// A field that the code and the model both have.
-    pub fn of_field(field: &str, code: Value, model: Value) -> Self {
-        let (variable, field) = (field.to_owned(), field.to_owned());
-        Self { variable, field, code: Some(code), model: Some(model), to: None }
-    }
-}
-
-impl fmt::Display for Difference {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.code, &self.model, self.to) {
-            (Some(code), Some(model), _) => write!(f, "{} is {code} and should be {model}", self.field),
-            (.., Some(to)) => write!(f, "the model does not send {} to {to}", self.field),
-            _ => write!(f, "{} differs", self.field),
-        }
-    }
-}
-
 /// An event of one instance that the model explains.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ExplainedEvent {
+pub(crate) struct ExplainedEvent {
     /// Index of the event in the trace.
     pub at: usize,
     /// The instance.
@@ -118,38 +70,17 @@ pub struct ExplainedEvent {
 
 impl TraceMismatch {
     /// Explains why the model does not allow the event.
-    pub fn why(&self) -> String {
+    pub(crate) fn why(&self) -> String {
         self.nearest.iter().map(ToString::to_string).collect::<Vec<_>>().join(", or ")
     }
 }
 
 /// Checks that the model explains every event of a trace. `nodes` has the number of events that each node recorded, if
-/// known.
+/// known. `explained` receives the explanation of each event up to the first mismatch.
 ///
 /// # Errors
 /// The first event that no behaviour explains.
-pub fn validate<M: Mapping>(
-    mapping: &M,
-    lines: &[LineOf<M>],
-    nodes: &BTreeMap<NodeId, u64>,
-) -> Result<TraceCoverage, Box<TraceMismatch>> {
-    follow(mapping, lines, nodes, None)
-}
-
-/// Validates like [`validate`], and appends the explanation of each event up to the first mismatch to `explained`.
-///
-/// # Errors
-/// The first event that no behaviour explains.
-pub fn explain<M: Mapping>(
-    mapping: &M,
-    lines: &[LineOf<M>],
-    nodes: &BTreeMap<NodeId, u64>,
-    explained: &mut Vec<ExplainedEvent>,
-) -> Result<TraceCoverage, Box<TraceMismatch>> {
-    follow(mapping, lines, nodes, Some(explained))
-}
-
-fn follow<M: Mapping>(
+pub(crate) fn validate<M: Mapping>(
     mapping: &M,
     lines: &[LineOf<M>],
     nodes: &BTreeMap<NodeId, u64>,
@@ -169,7 +100,6 @@ fn follow<M: Mapping>(
     for (at, line) in lines.iter().enumerate() {
         validator.follow(at, line)?;
     }
-    validator.found.instances = validator.instances.len();
     Ok(validator.found)
 }
 

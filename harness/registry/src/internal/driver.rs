@@ -140,7 +140,7 @@ impl ReplaySummary {
             ConformVerdict::Ok => "harmless",
             ConformVerdict::Vacuous => "changed",
             ConformVerdict::Incomplete => "undecided",
-            ConformVerdict::Violated | ConformVerdict::Diverged => "reproduced",
+            _ => "reproduced",
         };
         Self { verdict, word, reason }
     }

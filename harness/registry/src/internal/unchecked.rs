@@ -55,7 +55,7 @@ impl Unchecked {
                     allowed: Vec::new(),
                 });
             }
-            let scene = Scene { process: Some(0), ..Scene::default() };
+            let scene = Scene::at(0);
             events.push(AlignedEvent { event: step.action.clone().unwrap_or_default(), scene, instances });
         }
 

@@ -126,7 +126,7 @@ impl Probe<'_> {
     /// Raises each constant that already has its largest value.
     fn beyond_domains(&self) -> Option<String> {
         // A panic is weak evidence, and must not overrule a guard that refuses the event.
-        if self.is_refused_by_guard() {
+        if self.diverged.is_refused_by_guard {
             return None;
         }
 
@@ -153,7 +153,7 @@ impl Probe<'_> {
     fn follow(&self, changed: &[Change]) -> Reach {
         let Ok(Some(model)) = panics::isolate(|| self.build(changed)) else { return Reach::NoFurther };
         // A further process could take the step that the guard forbids to the real ones.
-        if self.is_refused_by_guard() && initial_value(&model) != initial_value(&self.case.subject.model()) {
+        if self.diverged.is_refused_by_guard && initial_value(&model) != initial_value(&self.case.subject.model()) {
             return Reach::NoFurther;
         }
 
@@ -175,12 +175,6 @@ impl Probe<'_> {
             (Some(now), Some(before)) if now.events > before.events => Reach::Events(now.events),
             _ => Reach::NoFurther,
         }
-    }
-
-    fn is_refused_by_guard(&self) -> bool {
-        let explanation = self.diverged.found.divergence.as_ref().and_then(|event| event.explanation.as_ref());
-        let guards = self.case.subject.model().guards();
-        explanation.is_some_and(|text| guards.iter().any(|guard| text.contains(&format!("({guard})"))))
     }
 
     /// Returns whether the event that diverged names a kind of action that the constants had turned off.

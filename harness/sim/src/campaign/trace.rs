@@ -86,7 +86,6 @@ fn check(
     let [event, reason] = [divergence.event, divergence.explanation].map(Option::unwrap_or_default);
     match followed.found.verdict {
         ConformVerdict::Ok => return Ok(()),
-        ConformVerdict::Diverged | ConformVerdict::Violated => {}
         ConformVerdict::Vacuous => {
             checked.undecided = Some("No event is a step of the model.".to_owned());
             return Ok(());
@@ -95,6 +94,7 @@ fn check(
             checked.undecided = Some(format!("At `{event}`: {reason}"));
             return Ok(());
         }
+        _ => {}
     }
     let mut failure = Failure::new(Rule::Trace, format!("The model {name} does not allow `{event}`: {reason}"));
     let line = divergence.at.rsplit(':').next().and_then(|line| line.parse::<usize>().ok());

@@ -49,7 +49,7 @@ pub(super) fn check(
             caught(system, || system.links.check_model(&judgements, &mut found, &watcher))?;
             code_of(found.verdict)
         }
-        ConformVerdict::Diverged => exit::DIVERGED,
+        verdict => verdict.exit_code(),
     };
     if let Some(divergence) = &mut found.divergence {
         add_details(divergence, planned, &judgements)?;

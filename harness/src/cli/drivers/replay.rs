@@ -43,7 +43,7 @@ pub(in crate::cli) fn run(session: &mut Session<'_>, file: &Path, saved: &Saved,
     let heading = match verdict {
         ConformVerdict::Ok => "no longer fails",
         ConformVerdict::Violated | ConformVerdict::Diverged => word,
-        ConformVerdict::Vacuous | ConformVerdict::Incomplete => format::conformance(verdict),
+        _ => format::conformance(verdict),
     };
     out.line(format_args!("{style}{heading}{style:#}: {}", plain_lines(&reason)));
     if let Replay::Fails(divergence) = &replayed

@@ -80,7 +80,7 @@ pub(super) fn conclusion_of_link(found: &Conformance) -> Conclusion {
         ConformVerdict::Vacuous => Conclusion::Vacuous,
         ConformVerdict::Incomplete => Conclusion::Incomplete,
         ConformVerdict::Violated => Conclusion::Violated,
-        ConformVerdict::Diverged => Conclusion::Diverged,
+        _ => Conclusion::Diverged,
     }
 }
 

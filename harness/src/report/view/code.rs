@@ -148,7 +148,7 @@ impl LinkView {
             ConformVerdict::Ok => "good",
             ConformVerdict::Vacuous => "void",
             ConformVerdict::Incomplete => "open",
-            ConformVerdict::Violated | ConformVerdict::Diverged => "bad",
+            _ => "bad",
         };
         let divergence = DivergenceView::new(report, found, &anchor);
         Self {
@@ -274,7 +274,7 @@ fn findings(found: &Conformance) -> Vec<String> {
         // Its cases give the reasons, below.
         (ConformVerdict::Incomplete, _) if found.link == Link::Interleavings => {}
         (ConformVerdict::Incomplete, _) => findings.push("a limit was reached".to_owned()),
-        (ConformVerdict::Ok | ConformVerdict::Vacuous, _) => {}
+        _ => {}
     }
     let open = [ConformVerdict::Incomplete, ConformVerdict::Vacuous];
     for case in found.cases.iter().filter(|case| open.contains(&case.verdict)) {

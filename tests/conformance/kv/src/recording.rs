@@ -113,13 +113,7 @@ impl fmt::Display for Operation {
 
 /// Returns the violation of a property, with the observation that shows it.
 pub(crate) fn violation(property: &str, observed: impl fmt::Display) -> FoundDivergence {
-    FoundDivergence {
-        property: property.to_owned(),
-        evidence: property.to_owned(),
-        event: Some(observed.to_string()),
-        explanation: Some(format!("“{property}” is violated")),
-        ..FoundDivergence::default()
-    }
+    FoundDivergence::new(property, observed.to_string(), format!("“{property}” is violated"))
 }
 
 pub(crate) const TRACE_FILE: &str = "trace.jsonl";

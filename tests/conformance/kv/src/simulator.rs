@@ -24,6 +24,7 @@ use crate::tally::{self, Checked, Part, Tally};
 use crate::trace::Recorder;
 use crate::{Load, locks, mutants, paxos_trace};
 use proofmark_check::Watch;
+use proofmark_check::internal::panic_text;
 use proofmark_conform::internal::{Plan, Suite};
 use proofmark_conform::links::{Link, judge_seeds};
 use proofmark_conform::outcome::Conformance;
@@ -91,8 +92,7 @@ fn run_part(part: &Part<'_>, watch: &dyn Watch) -> Result<Vec<Conformance>, Stri
             return Ok(None);
         }
         let recording = catch_unwind(|| run(&faults::plan(seed, part.load), part)).unwrap_or_else(|panic| {
-            let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
-            resume_unwind(Box::new(format!("seed {seed} on {protocol}: {}", text.unwrap_or_default())))
+            resume_unwind(Box::new(format!("seed {seed} on {protocol}: {}", panic_text(&*panic).unwrap_or_default())))
         });
         let checked = Checked::new(seed, recording, part).map_err(InputError::new)?;
         if checked.results.iter().any(tally::is_failure) {

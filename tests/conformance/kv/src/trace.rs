@@ -4,7 +4,7 @@
 //! that the rules ignore can be left out.
 
 use crate::recording::TRACE_FILE;
-use proofmark_conform::external_trace::{Input, Traces};
+use proofmark_conform::external_trace::{Input, TraceResult, Traces};
 use proofmark_conform::links::Link;
 use proofmark_conform::outcome::Conformance;
 use proofmark_core::NodeId;
@@ -42,11 +42,10 @@ pub(crate) fn check(text: &str) -> Result<Conformance, String> {
     if text.is_empty() {
         return Ok(Conformance::new("", Link::TraceValidation, 1, 0));
     }
-    let mut found = RaftTraces.judge(&[Input::text(TRACE_FILE, text)]).map_err(|error| error.to_string())?.found;
+    let TraceResult { mut found, is_at_start, .. } =
+        RaftTraces.judge(&[Input::text(TRACE_FILE, text)]).map_err(|error| error.to_string())?;
     // The variable that a faulty recovery gets wrong depends on the moment of the crash.
-    if let Some(divergence) = &mut found.divergence
-        && divergence.event.as_ref().is_some_and(|event| event.contains(": Start"))
-    {
+    if is_at_start && let Some(divergence) = &mut found.divergence {
         RECOVERY.clone_into(&mut divergence.evidence);
     }
     found.witnessed.insert("InstallSnapshot", text.matches(r#""received":{"type":"InstallSnapshot""#).count() as u64);

@@ -2,10 +2,11 @@
 
 use crate::mutants;
 use crate::recording::violation;
+use crate::tally::located;
 use proofmark_check::Watch;
 use proofmark_conform::internal::{Plan, Suite};
 use proofmark_conform::links::Link;
-use proofmark_conform::outcome::{ConformVerdict, Conformance, FoundDivergence};
+use proofmark_conform::outcome::{ConformVerdict, Conformance};
 use proofmark_conform::sim::Fault;
 use proofmark_impl::wal::testing::{Counts, check};
 use proofmark_row::MutantEntry;
@@ -43,8 +44,7 @@ impl Suite for CrashPoints {
                 Ok(counts) => add(&mut found, &counts),
                 Err(failure) => {
                     let failure = violation(&failure.property.to_string(), failure.explanation);
-                    found.divergence =
-                        Some(FoundDivergence { at: format!("seed {seed}"), seed: Some(seed), ..failure });
+                    found.divergence = Some(located(failure, seed, None));
                     found.verdict = ConformVerdict::Violated;
                     break;
                 }

@@ -1,7 +1,6 @@
 //! A server that writes snapshots by itself recovers from a driver's checkpoint as from its full log.
 
-use proofmark_conform::cluster::{Cluster, System};
-use proofmark_conform::links::CodeMutant;
+use proofmark_conform::cluster::Setup;
 use proofmark_conform::sim::{self, Faults, Options, SimRng};
 use proofmark_core::{Effects, NodeId, Wait};
 use proofmark_impl::Planted;
@@ -9,9 +8,7 @@ use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Raft};
 use proofmark_impl::replicated::{Config, Operation, Proposal, Server, Service, StateMachine};
 use proofmark_mapping_replicated_log::{Inspect, compare_disks};
-use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal};
 use serde::{Deserialize, Serialize};
-use std::convert::Infallible;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -28,55 +25,19 @@ impl StateMachine for List {
     }
 }
 
-/// Servers with these configurations of their logs.
-#[derive(Clone)]
-struct Servers<L: Inspect<Proposal<u64>>>(Vec<L::Config>);
-
-impl<L: Inspect<Proposal<u64>>> System for Servers<L> {
-    type Core = Server<L, List>;
-    type Bug = Infallible;
-
-    const NAME: &'static str = "servers";
-    const ABOUT: &'static str = "A list on three servers.";
-    const MUTANTS: &'static [CodeMutant<Infallible>] = &[];
-
-    fn constants() -> Vec<Constant> {
-        Vec::new()
-    }
-
-    fn bounds() -> Vec<Bound> {
-        Vec::new()
-    }
-
-    fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
-        Ok(Self(Vec::new()))
-    }
-
-    fn configs(&self) -> Vec<Config<L::Config>> {
-        ids().zip(self.0.clone()).map(|(id, log)| Config { id, log, snapshot_every: 3 }).collect()
-    }
-
-    fn requests(&self) -> Vec<(NodeId, Operation<u64>)> {
-        ids().cycle().zip((1..=150).map(|id| Operation { id, command: id })).collect()
-    }
-
-    fn crashes(&self) -> u32 {
-        u32::MAX
-    }
-
-    fn claims(&self) -> Vec<Temporal<Cluster<Self>>> {
-        Vec::new()
-    }
-}
-
 fn ids() -> impl Iterator<Item = NodeId> + Clone {
     (0..3).map(NodeId)
 }
 
 /// Simulates servers and takes checkpoints beside the runs. Compares each with the full log after every write.
 fn simulate<L: Inspect<Proposal<u64>>>(configure: impl Fn(NodeId) -> L::Config) -> Result<(), String> {
-    let servers = Servers::<L>(ids().map(configure).collect());
-    let (configs, cluster, mut compared) = (servers.configs(), Cluster::of(servers), 0);
+    let servers = Setup::<Server<L, List>> {
+        configs: ids().map(|id| Config { id, log: configure(id), snapshot_every: 3 }).collect(),
+        requests: ids().cycle().zip((1..=150).map(|id| Operation { id, command: id })).collect(),
+        at_any_time: None,
+        crashes: u32::MAX,
+    };
+    let mut compared = 0;
     let up_to = |millis| Wait { least: Duration::from_millis(1), most: Duration::from_millis(millis) };
     for seed in 0..20 {
         let options = Options {
@@ -91,8 +52,8 @@ fn simulate<L: Inspect<Proposal<u64>>>(configure: impl Fn(NodeId) -> L::Config) 
         };
         // For each server: the length of its full log, and its last checkpoint with the records after it.
         let (mut disks, mut rng, mut result) = (vec![(0, Vec::new()); 3], SimRng::of(seed, "checkpoints"), Ok(()));
-        sim::run(&cluster, &options, &mut |happening| {
-            let (full_log, config) = (&happening.after.disk, &configs[happening.node.index()]);
+        sim::simulate(&servers, &options, &mut |happening| {
+            let (full_log, config) = (&happening.after.disk, &servers.configs[happening.node.index()]);
             let (length, disk) = &mut disks[happening.node.index()];
             if happening.after.core.is_none() {
                 // The server restarts from its full log, as if the checkpoint had not been written.

@@ -1,18 +1,15 @@
 //! Clients of a state machine on a replicated log see one object, whatever fails.
 
-use proofmark_conform::cluster::{Cluster, Envelope, Event, System};
+use proofmark_conform::cluster::{Envelope, Event, Setup};
 use proofmark_conform::history::{History, Linearizability, Sequential, linearize};
-use proofmark_conform::links::CodeMutant;
 use proofmark_conform::sim::{self, Faults, Options};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::raft::{self, Membership, Message, Raft};
 use proofmark_impl::replicated::{
     Config, Operation, Proposal, Response, Server, SessionCommand, SessionOutput, Sessions, StateMachine,
 };
-use proofmark_vocabulary::{Bound, Constant, ConstantError, Constants, Temporal};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::iter::repeat_n;
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -43,60 +40,21 @@ impl StateMachine for Register {
     }
 }
 
-/// A state machine on three servers, and the commands that clients ask for. Each request goes to the next server.
-#[derive(Clone)]
-struct Service<M: StateMachine>(Vec<M::Command>);
-
 const SERVERS: u16 = 3;
 
-impl<M: StateMachine + Default> System for Service<M> {
-    type Core = Server<Raft<Proposal<M::Command>>, M>;
-    type Bug = Infallible;
-
-    const NAME: &'static str = "service";
-    const ABOUT: &'static str = "A state machine on three servers.";
-    const MUTANTS: &'static [CodeMutant<Infallible>] = &[];
-
-    fn constants() -> Vec<Constant> {
-        Vec::new()
-    }
-
-    fn bounds() -> Vec<Bound> {
-        Vec::new()
-    }
-
-    fn new(_: &Constants, _: Option<Infallible>) -> Result<Self, ConstantError> {
-        Ok(Self(Vec::new()))
-    }
-
-    fn configs(&self) -> Vec<Config<raft::Config>> {
-        let config = |id| {
-            let mut config = raft::Config::new(id, Membership::new((0..SERVERS).map(NodeId), []));
-            let limits = &mut config.limits;
-            (limits.message_bytes, limits.window_bytes, limits.window_messages) = (90, 170, 4);
-            (limits.keep_entries, limits.snapshot_part_bytes) = (0, 1);
-            config
-        };
-        (0..SERVERS).map(NodeId).map(|id| Config { id, log: config(id), snapshot_every: 5 }).collect()
-    }
-
-    fn requests(&self) -> Vec<(NodeId, Operation<M::Command>)> {
-        let servers = (0..SERVERS).map(NodeId).cycle();
-        let operations = (0..).zip(self.0.iter().cloned()).map(|(id, command)| Operation { id, command });
-        servers.zip(operations).collect()
-    }
-
-    fn crashes(&self) -> u32 {
-        u32::MAX
-    }
-
-    fn is_simulated(&self) -> bool {
-        true
-    }
-
-    fn claims(&self) -> Vec<Temporal<Cluster<Self>>> {
-        Vec::new()
-    }
+/// Returns a state machine on three servers, whose clients ask for these commands. Each goes to the next server.
+fn service<M: StateMachine + Default>(commands: Vec<M::Command>) -> Setup<Server<Raft<Proposal<M::Command>>, M>> {
+    let ids = || (0..SERVERS).map(NodeId);
+    let config = |id| {
+        let mut log = raft::Config::new(id, Membership::new(ids(), []));
+        let limits = &mut log.limits;
+        (limits.message_bytes, limits.window_bytes, limits.window_messages) = (90, 170, 4);
+        (limits.keep_entries, limits.snapshot_part_bytes) = (0, 1);
+        Config { id, log, snapshot_every: 5 }
+    };
+    let operations = (0..).zip(commands).map(|(id, command)| Operation { id, command });
+    let requests = ids().cycle().zip(operations).collect();
+    Setup { configs: ids().map(config).collect(), requests, at_any_time: None, crashes: u32::MAX }
 }
 
 impl Sequential for Register {
@@ -137,7 +95,7 @@ fn simulate<M: StateMachine + Default>(
     command: fn(u64) -> M::Command,
     value: fn(&M::Output) -> Option<u64>,
 ) -> Seen {
-    let service = Service::<M>(requests.iter().copied().map(command).collect());
+    let service = service::<M>(requests.iter().copied().map(command).collect());
     let mut seen = Seen::default();
     for seed in 0..200 {
         let options = Options {
@@ -151,7 +109,7 @@ fn simulate<M: StateMachine + Default>(
             most_time: Duration::from_secs(30),
         };
         let (mut history, mut operations) = (History::new(), BTreeMap::new());
-        sim::run(&Cluster::of(service.clone()), &options, &mut |happening| {
+        sim::simulate(&service, &options, &mut |happening| {
             // A node that stops over a request may have written it.
             let cause = if let Event::Torn { cause, .. } = happening.event { cause } else { happening.event };
             if let Event::Request(_, Operation { id, .. }) = cause {

@@ -62,13 +62,6 @@ struct Facts {
     hashes: BTreeMap<u64, (u16, u64)>,
 }
 
-/// A violated property, with the event in words and the reason.
-struct Violation {
-    property: String,
-    event: String,
-    reason: String,
-}
-
 /// Checks the lines of all nodes. Those of each node must be in order.
 ///
 /// # Errors
@@ -78,18 +71,10 @@ pub fn check(text: &str) -> Result<Conformance, String> {
     let mut found = Conformance::new("", Link::TraceValidation, 1, 0);
     for (number, text) in (1..).zip(text.lines()) {
         let Line { node, event } = serde_json::from_str(text).map_err(|error| format!("line {number}: {error}"))?;
-        let Err(Violation { property, event, reason }) = facts.check(node, event, &mut found) else { continue };
-
+        let Err(divergence) = facts.check(node, event, &mut found) else { continue };
         found.verdict = ConformVerdict::Diverged;
-        found.divergence = Some(FoundDivergence {
-            evidence: property.clone(),
-            property,
-            event: Some(format!("node {node} {event}")),
-            explanation: Some(reason),
-            at: format!("line {number}"),
-            events: found.steps as usize,
-            ..FoundDivergence::default()
-        });
+        let (at, events) = (format!("line {number}"), found.steps as usize);
+        found.divergence = Some(FoundDivergence { at, events, ..*divergence });
         break;
     }
     Ok(found)
@@ -97,17 +82,16 @@ pub fn check(text: &str) -> Result<Conformance, String> {
 
 impl Facts {
     /// Checks the next event of a node against the facts so far, and adds it to them.
-    fn check(&mut self, node: u16, event: Event, found: &mut Conformance) -> Result<(), Violation> {
+    fn check(&mut self, node: u16, event: Event, found: &mut Conformance) -> Result<(), Box<FoundDivergence>> {
+        let violation = |property: &str, event: String, reason: String| {
+            Err(Box::new(FoundDivergence::new(property, format!("node {node} {event}"), reason)))
+        };
         let disk = self.disks.entry(node).or_insert_with(|| vec![(0, Stored::default())]);
         match event {
             Event::Start(recovered) => {
                 if !disk.is_empty() && !disk.iter().any(|(_, written)| recovered.is_recovery_of(written)) {
                     let reason = format!("its last synced write, and those after it, are {disk:?}");
-                    return Err(Violation {
-                        property: RECOVERY.to_owned(),
-                        event: format!("starts with {recovered:?}"),
-                        reason,
-                    });
+                    return violation(RECOVERY, format!("starts with {recovered:?}"), reason);
                 }
 
                 *found.witnessed.entry("Restart").or_default() += u64::from(recovered.accepted > 0);
@@ -122,11 +106,7 @@ impl Facts {
                 let (other, expected) = *self.hashes.entry(slot).or_insert((node, hash));
                 if hash != expected {
                     let reason = format!("its state has the hash {hash:x}, but that of node {other} had {expected:x}");
-                    return Err(Violation {
-                        property: REPLICAS.to_owned(),
-                        event: format!("applies slot {slot}"),
-                        reason,
-                    });
+                    return violation(REPLICAS, format!("applies slot {slot}"), reason);
                 }
             }
             Event::Allowed(steps, actions) => {
@@ -139,7 +119,7 @@ impl Facts {
                 disk.clear();
                 *found.left_out.entry("a node has more slots or reads than the model").or_default() += 1;
             }
-            Event::Diverged { property, event, reason } => return Err(Violation { property, event, reason }),
+            Event::Diverged { property, event, reason } => return violation(&property, event, reason),
         }
         Ok(())
     }

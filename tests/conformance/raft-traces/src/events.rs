@@ -101,7 +101,9 @@ pub(crate) fn judge(inputs: &[Input<'_>]) -> Result<TraceResult, FileError> {
         let (event, read) = &latest[at - dropped];
         (event.to_string(), scene(event, read), event.state.clone())
     };
+    let is_at_start = end.is_some() && latest.back().is_some_and(|(_, read)| read.kind == Some(Step::Start));
     let mut followed = run.follower.finish(stream.count(), end, survey.missing(), show);
+    followed.is_at_start = is_at_start;
     followed.found.seconds = started.elapsed().as_secs_f64();
     followed.skipped = stream.skipped();
 

@@ -346,15 +346,8 @@ impl Follower {
         if let Some((at, before, Unexplained { evidence, why, is_certain })) = end {
             let (event, ..) = show(before);
             found.verdict = if is_certain { ConformVerdict::Diverged } else { ConformVerdict::Incomplete };
-            found.divergence = Some(FoundDivergence {
-                at,
-                property: evidence.clone(),
-                evidence,
-                event: Some(event),
-                explanation: Some(why),
-                events: before,
-                ..FoundDivergence::default()
-            });
+            found.divergence =
+                Some(FoundDivergence { at, events: before, ..FoundDivergence::new(&evidence, event, why) });
         }
         found.witnessed = self.witnessed.into_iter().filter(|(_, times)| *times > 0).collect();
         if found.verdict == ConformVerdict::Ok && found.witnessed.is_empty() {

@@ -17,13 +17,8 @@ pub(crate) struct Names {
 const TERMS: [&str; 5] = ["current_term", "last_log_term", "term", "prev_log_term", "last_included_term"];
 
 impl Names {
-    /// Returns the names of nodes whose terms are numbers.
-    pub(crate) fn of_nodes(nodes: impl IntoIterator<Item = Value>) -> Self {
-        Self { nodes: nodes.into_iter().collect(), pairs: Vec::new() }
-    }
-
     /// Returns the names in a trace: its nodes, and its terms that are pairs.
-    pub(crate) fn of(nodes: BTreeSet<Value>, pairs: BTreeSet<Value>) -> Self {
+    pub(crate) fn of(nodes: impl IntoIterator<Item = Value>, pairs: BTreeSet<Value>) -> Self {
         Self { nodes: nodes.into_iter().collect(), pairs: pairs.into_iter().collect() }
     }
 

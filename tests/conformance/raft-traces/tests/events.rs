@@ -1,6 +1,6 @@
 //! Traces in the format that any program can write: servers `a`, `b` and `c`.
 
-use proofmark_conform::external_trace::{Input, Traces};
+use proofmark_conform::external_trace::{Input, TraceResult, Traces};
 use proofmark_conform::outcome::ConformVerdict;
 use proofmark_mapping_raft_traces::RaftTraces;
 use proofmark_model_raft_rules::Configuration;
@@ -11,8 +11,10 @@ use serde_json::{Value, json};
 fn evidence(events: &[Value]) -> Option<String> {
     let start = |node| json!({ "node": node, "action": "Start", "state": { "voters": ["a", "b", "c"] } });
     let lines: Vec<_> = ["a", "b", "c"].map(start).iter().chain(events).map(Value::to_string).collect();
-    let found = RaftTraces.judge(&[Input::text("trace", &lines.join("\n"))]).unwrap().found;
+    let TraceResult { found, is_at_start, .. } = RaftTraces.judge(&[Input::text("trace", &lines.join("\n"))]).unwrap();
     assert_eq!(found.verdict == ConformVerdict::Ok, found.divergence.is_none());
+    let event = found.divergence.as_ref().and_then(|divergence| divergence.event.as_deref());
+    assert_eq!(is_at_start, event.is_some_and(|event| event.contains(": Start")));
     found.divergence.map(|divergence| divergence.evidence)
 }
 

@@ -1,7 +1,7 @@
 //! Assumed steps, in traces of a store that must flush a write before it acknowledges it.
 
 use crate::external_trace::{Input, TraceOptions, TraceResult, follow};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Model, Plain};
 use serde::Serialize;
@@ -63,11 +63,11 @@ fn check(text: &str, assume_steps: bool) -> TraceResult {
 fn a_run_that_lost_a_write_conforms_only_by_an_assumed_flush() {
     let lossy = trace_of(&[Action::Write { value: 1 }, Action::Acknowledge(1), Action::Crash]);
     let result = check(&lossy, true);
-    assert_eq!(result.found.verdict, ConformVerdict::Ok);
+    assert_eq!(result.found.verdict, Verdict::Ok);
     assert_eq!(result.assumed(), ["assumed steps: Flush 1"]);
 
     let found = check(&lossy, false).found;
-    assert_eq!(found.verdict, ConformVerdict::Diverged);
+    assert_eq!(found.verdict, Verdict::Diverged);
     assert_eq!(found.divergence.unwrap().evidence, "Acknowledge");
 }
 
@@ -77,7 +77,7 @@ fn a_run_that_records_its_flush_needs_no_assumption() {
     let of_tla = "{\"event\":\"Write\"}\n{\"event\":\"Flush\"}\n{\"event\":\"Acknowledge\"}";
     for (text, assume_steps) in [(correct.as_str(), true), (&correct, false), (of_tla, true), (of_tla, false)] {
         let result = check(text, assume_steps);
-        assert_eq!(result.found.verdict, ConformVerdict::Ok, "{text}");
+        assert_eq!(result.found.verdict, Verdict::Ok, "{text}");
         assert!(result.assumed_steps.unwrap().is_empty(), "{text}");
     }
 }
@@ -96,7 +96,7 @@ fn a_step_that_only_a_later_event_needs_is_counted() {
             + &trace_of(&[Action::Crash]).repeat(crashes)
             + &trace_of(&[Action::Acknowledge(1)]);
         let result = check(&text, true);
-        assert_eq!(result.found.verdict, ConformVerdict::Ok, "{crashes}");
+        assert_eq!(result.found.verdict, Verdict::Ok, "{crashes}");
         assert_eq!(result.assumed(), ["assumed steps: Flush 1"], "{crashes}");
     }
 }
@@ -104,9 +104,9 @@ fn a_step_that_only_a_later_event_needs_is_counted() {
 #[test]
 fn an_event_without_an_action_is_at_most_one_step() {
     let durable = r#"{"node":0,"state":{"cache":null,"disk":1}}"#;
-    assert_eq!(check(durable, false).found.verdict, ConformVerdict::Diverged);
+    assert_eq!(check(durable, false).found.verdict, Verdict::Diverged);
 
     // The first event is taken for a stuttering step, until the second shows that it was a write.
     let found = check(&format!("{{\"node\":0}}\n{durable}"), false).found;
-    assert_eq!((found.verdict, found.witnessed["steps"]), (ConformVerdict::Ok, 2));
+    assert_eq!((found.verdict, found.witnessed["steps"]), (Verdict::Ok, 2));
 }

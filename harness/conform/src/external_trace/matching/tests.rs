@@ -1,7 +1,7 @@
 //! Traces whose values `serde_json` has written.
 
 use crate::external_trace::{Input, TraceOptions, follow};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Plain, Value};
 use serde::Serialize;
@@ -82,8 +82,8 @@ fn described(x: &dyn Debug, described: Value) -> AnyModel {
 fn conforms(model: &AnyModel, event: &Json) -> bool {
     let result =
         follow("constant", model, &[Input::text("trace", &event.to_string())], &TraceOptions::new(100)).unwrap();
-    assert!(matches!(result.found.verdict, ConformVerdict::Ok | ConformVerdict::Diverged), "{event}");
-    result.found.verdict == ConformVerdict::Ok
+    assert!(matches!(result.found.verdict, Verdict::Ok | Verdict::Diverged), "{event}");
+    result.found.verdict == Verdict::Ok
 }
 
 fn shows(model: &AnyModel, path: &str, value: &Json) -> bool {

@@ -1,8 +1,7 @@
 //! The steps that come nearest to explaining an event.
 
 use super::observation::Valued;
-use crate::mismatch::Alternative;
-use crate::trace::{AllowedState, Difference};
+use crate::mismatch::{AllowedState, Alternative, Difference};
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Describe;
 
@@ -11,11 +10,11 @@ const MOST_DISABLED: usize = 3;
 
 /// The reasons why the steps that were tried do not explain an event.
 #[derive(Default)]
-pub(in crate::external_trace) struct Nearest {
+pub(crate) struct Nearest {
     /// The step whose state differs least.
-    pub(in crate::external_trace) allowed: Option<AllowedState>,
+    pub(crate) allowed: Option<AllowedState>,
     /// Actions of the event's name that are disabled, each with its guard.
-    disabled: Vec<String>,
+    pub(super) disabled: Vec<String>,
     /// The reason why a step could not be compared with the event.
     incomparable: Option<String>,
 }

@@ -3,7 +3,7 @@
 use crate::action_name::{same_words, variant_of};
 use crate::external_trace::Event;
 use crate::external_trace::matching::Modelled;
-use crate::trace::Difference;
+use crate::mismatch::Difference;
 use proofmark_check::state_text::structured;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::{Describe, Model, Value};
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 /// The facts that a trace has recorded about one step.
-pub(in crate::external_trace) trait Observation: Display {
+pub(crate) trait Observation: Display {
     /// Returns the step as an event of the general format.
     fn event(&self) -> &Event;
 
@@ -55,7 +55,7 @@ pub(in crate::external_trace) trait Observation: Display {
 }
 
 /// A state with its variables, which are computed when they are first needed.
-pub(in crate::external_trace) struct Valued<'a> {
+pub(crate) struct Valued<'a> {
     model: &'a AnyModel,
     state: AnyState,
     value: OnceCell<Value>,
@@ -75,11 +75,11 @@ impl<'a> Valued<'a> {
         self.state
     }
 
-    pub(in crate::external_trace) fn value(&self) -> &Value {
+    pub(crate) fn value(&self) -> &Value {
         self.value.get_or_init(|| value(self.model, &self.state))
     }
 
-    pub(in crate::external_trace) fn modelled(&self) -> &Modelled {
+    pub(crate) fn modelled(&self) -> &Modelled {
         self.modelled.get_or_init(|| Modelled::of_state(self.model.value(&self.state)))
     }
 }
@@ -93,7 +93,7 @@ pub fn value(model: &AnyModel, state: &AnyState) -> Value {
 }
 
 /// The actions that may happen without an event.
-pub(in crate::external_trace) enum Hidden {
+pub(crate) enum Hidden {
     /// Each step has an event.
     None,
     /// The kinds of action for which this list is true.
@@ -104,7 +104,7 @@ pub(in crate::external_trace) enum Hidden {
 
 impl Hidden {
     /// Returns the actions that a trace with these names never records.
-    pub(in crate::external_trace) fn all_but(model: &AnyModel, recorded: BTreeSet<String>) -> Self {
+    pub(crate) fn all_but(model: &AnyModel, recorded: BTreeSet<String>) -> Self {
         match model.action_kinds() {
             [] => Self::AllBut(recorded),
             kinds => Self::Kinds(kinds.iter().map(|kind| !recorded.contains(*kind)).collect()),

@@ -1,7 +1,7 @@
 //! The search, compared with one that keeps every state.
 
 use crate::external_trace::{Input, TraceOptions, follow};
-use crate::outcome::ConformVerdict;
+use proofmark_base::Verdict;
 use proofmark_check::AnyModel;
 use proofmark_vocabulary::{Describe, Model, Plain, Value};
 use proptest::prelude::*;
@@ -73,7 +73,7 @@ impl Describe for Workers {
 type Event = (Option<usize>, Option<(usize, u8)>);
 
 /// Returns the verdict and the number of events that are explained.
-fn check(model: Workers, events: &[Event], limit: usize) -> (ConformVerdict, usize) {
+fn check(model: Workers, events: &[Event], limit: usize) -> (Verdict, usize) {
     let mut text = String::new();
     for (kind, phase) in events {
         let action = kind.map_or_default(|kind| format!(",\"action\":\"{}\"", KINDS[kind]));
@@ -126,8 +126,8 @@ fn early_restart(count: usize) -> Vec<Event> {
 #[test]
 fn symmetry_decides_what_a_search_of_all_states_cannot() {
     let events = early_restart(16);
-    assert_eq!(check(Workers { count: 16, is_symmetric: true }, &events, 10_000), (ConformVerdict::Diverged, 30));
-    assert_eq!(check(Workers { count: 16, is_symmetric: false }, &events, 10_000), (ConformVerdict::Incomplete, 30));
+    assert_eq!(check(Workers { count: 16, is_symmetric: true }, &events, 10_000), (Verdict::Diverged, 30));
+    assert_eq!(check(Workers { count: 16, is_symmetric: false }, &events, 10_000), (Verdict::Incomplete, 30));
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn symmetry_keeps_the_one_explanation() {
     let named = (0..5).map(|worker| (BEGIN, Some((worker, 1)))).chain((0..5).map(|_| (FINISH, Some((0, 1)))));
     let mut events: Vec<Event> = (0..5).map(|_| (BEGIN, None)).chain(named).collect();
     events.extend((0..5).map(|_| (FINISH, None)).chain([(RESTART, None)]));
-    assert_eq!(check(Workers { count: 10, is_symmetric: true }, &events, 100_000), (ConformVerdict::Ok, 21));
+    assert_eq!(check(Workers { count: 10, is_symmetric: true }, &events, 100_000), (Verdict::Ok, 21));
 }
 
 #[test]
@@ -145,9 +145,9 @@ fn a_choice_before_the_window_is_revised() {
     let mut events = vec![(BEGIN, None)];
     events.extend(std::iter::repeat_n((IDLE, None), 1_500));
     events.push((FINISH, Some((1, 2))));
-    assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Ok, 1_502));
+    assert_eq!(check(workers(), &events, 100_000), (Verdict::Ok, 1_502));
     events.push((FINISH, None));
-    assert_eq!(check(workers(), &events, 100_000), (ConformVerdict::Diverged, 1_502));
+    assert_eq!(check(workers(), &events, 100_000), (Verdict::Diverged, 1_502));
 }
 
 /// A flag that is set or not from the start, and a counter that ticks without end.
@@ -179,17 +179,17 @@ struct Ticking {
 #[test]
 fn endless_hidden_steps_do_not_hide_an_old_choice() {
     let text = "{\"node\":0,\"state\":{\"ticks\":0}}\n".repeat(1_100) + "{\"node\":0,\"state\":{\"flag\":true}}";
-    assert_eq!(follow_ticks(&(text + "\n{\"node\":0,\"state\":{\"ticks\":1}}")), ConformVerdict::Ok);
+    assert_eq!(follow_ticks(&(text + "\n{\"node\":0,\"state\":{\"ticks\":1}}")), Verdict::Ok);
 }
 
 #[test]
 fn a_trace_without_a_step_is_vacuous() {
-    for (ticks, verdict) in [(0, ConformVerdict::Vacuous), (1, ConformVerdict::Ok), (3, ConformVerdict::Ok)] {
+    for (ticks, verdict) in [(0, Verdict::Vacuous), (1, Verdict::Ok), (3, Verdict::Ok)] {
         assert_eq!(follow_ticks(&format!("{{\"node\":0,\"state\":{{\"ticks\":{ticks}}}}}\n").repeat(2)), verdict);
     }
 }
 
-fn follow_ticks(text: &str) -> ConformVerdict {
+fn follow_ticks(text: &str) -> Verdict {
     let model = AnyModel::new(Arc::new(Plain(Ticks)));
     follow("ticks", &model, &[Input::text("trace", text)], &TraceOptions::new(5_000)).unwrap().found.verdict
 }
@@ -197,10 +197,7 @@ fn follow_ticks(text: &str) -> ConformVerdict {
 #[test]
 fn the_limit_does_not_bound_the_length_of_a_trace() {
     let round = [(BEGIN, None), (FINISH, None), (RESTART, None)];
-    assert_eq!(
-        check(Workers { count: 1, is_symmetric: false }, &round.repeat(1_000), 100),
-        (ConformVerdict::Ok, 3_000)
-    );
+    assert_eq!(check(Workers { count: 1, is_symmetric: false }, &round.repeat(1_000), 100), (Verdict::Ok, 3_000));
 }
 
 proptest! {
@@ -212,9 +209,9 @@ proptest! {
         let expected = explained(&model, &events);
         let stutters = events.iter().all(|&(kind, phase)| kind.is_none() && phase.is_none_or(|(_, phase)| phase == 0));
         let verdict = match expected == events.len() {
-            true if stutters => ConformVerdict::Vacuous,
-            true => ConformVerdict::Ok,
-            false => ConformVerdict::Diverged,
+            true if stutters => Verdict::Vacuous,
+            true => Verdict::Ok,
+            false => Verdict::Diverged,
         };
         prop_assert_eq!(check(model, &events, 100_000), (verdict, expected));
     }

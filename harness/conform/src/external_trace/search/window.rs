@@ -25,7 +25,7 @@ const FIRST_SYMMETRY: usize = 4_096;
 const SYMMETRY_RATIO: usize = 16;
 
 /// The search for one trace.
-pub(in crate::external_trace) struct Search<'a> {
+pub(crate) struct Search<'a> {
     model: &'a AnyModel,
     hidden: &'a Hidden,
     thoroughness: Thoroughness,
@@ -59,7 +59,7 @@ pub(super) enum Thoroughness {
 
 /// The reason why a search stopped at an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::external_trace) enum Stop {
+pub(crate) enum Stop {
     /// No behaviour of the model has the events up to this one.
     NoBehaviour,
     /// No behaviour continues the explanations that were chosen for the events before the window.
@@ -69,13 +69,13 @@ pub(in crate::external_trace) enum Stop {
 }
 
 /// An event with the steps that explain it.
-pub(in crate::external_trace) struct Explained<'a> {
-    pub(in crate::external_trace) event: &'a dyn Observation,
+pub(crate) struct Explained<'a> {
+    pub(crate) event: &'a dyn Observation,
     /// The hidden steps before the event.
-    pub(in crate::external_trace) assumed: Vec<&'a AnyAction>,
+    pub(crate) assumed: Vec<&'a AnyAction>,
     /// The action of the event. A stuttering step has none.
-    pub(in crate::external_trace) action: Option<&'a AnyAction>,
-    pub(in crate::external_trace) after: &'a AnyState,
+    pub(crate) action: Option<&'a AnyAction>,
+    pub(crate) after: &'a AnyState,
     /// Index of the state before these steps, in the event's layer.
     start: usize,
 }
@@ -148,7 +148,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns a behaviour with the explained events of the window.
-    pub(in crate::external_trace) fn behaviour(&self) -> Vec<Explained<'_>> {
+    pub(crate) fn behaviour(&self) -> Vec<Explained<'_>> {
         let explained = self.layers.iter().rposition(|layer| !layer.origins.is_empty()).unwrap_or(0);
         let (mut steps, mut index) = (Vec::new(), 0);
         for at in (0..explained).rev() {
@@ -174,16 +174,16 @@ impl<'a> Search<'a> {
         Stop::Limit
     }
 
-    pub(in crate::external_trace) const fn model(&self) -> &AnyModel {
+    pub(crate) const fn model(&self) -> &AnyModel {
         self.model
     }
 
-    pub(in crate::external_trace) fn latest_event(&self) -> Option<&dyn Observation> {
+    pub(crate) fn latest_event(&self) -> Option<&dyn Observation> {
         self.events.back().map(|event| &**event)
     }
 
     /// Returns the steps that came nearest to explaining the latest event.
-    pub(in crate::external_trace) const fn nearest(&self) -> &Nearest {
+    pub(crate) const fn nearest(&self) -> &Nearest {
         &self.nearest
     }
 

@@ -42,7 +42,7 @@ pub(super) struct TlaFormat {
 }
 
 /// Returns whether the inputs are a TLA+ trace. A log in the general format may have other lines with a field `event`.
-pub(in crate::external_trace) fn recognises(inputs: &[Input<'_>]) -> Result<bool, FileError> {
+pub(crate) fn recognises(inputs: &[Input<'_>]) -> Result<bool, FileError> {
     let mut has_event = false;
     for input in inputs {
         let mut lines = input.lines()?;

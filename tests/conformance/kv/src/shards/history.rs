@@ -22,12 +22,8 @@ use steps::{Effect, Step};
 /// Checks a run. With the `evidence` of a mutant, the violations of other properties are ignored.
 pub(crate) fn check(recording: &Recording, evidence: Option<&str>) -> Result<Conformance, String> {
     let operations = &recording.operations;
-    let mut found = Conformance::new(
-        "",
-        Link::ClientHistories,
-        1,
-        operations.iter().filter_map(Operation::answered).count() as u64,
-    );
+    let answers = operations.iter().filter_map(Operation::answered).count();
+    let mut found = Conformance::new("", Link::ClientHistories, 1, answers as u64);
     let (keys, mut violations) = (steps::keys(operations), Vec::new());
     let mut effects = Vec::new();
     for (index, operation) in operations.iter().enumerate() {

@@ -15,7 +15,7 @@ use crate::names::Names;
 use proofmark_conform::external_trace::Place;
 use proofmark_model_raft_rules::{Action, Configuration, Log, Role, Server, Term};
 use proofmark_vocabulary::{BitSet, Value};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 /// The cluster after the events so far.
 pub(super) struct Run {
@@ -63,7 +63,7 @@ pub(super) struct Node {
 impl Run {
     pub(super) fn new(census: Census) -> Self {
         let ids: Vec<_> = census.servers.keys().copied().collect();
-        let names = Names::of_nodes(ids.iter().map(|id| Value::Text(id.to_string())));
+        let names = Names::of(ids.iter().map(|id| Value::Text(id.to_string())), BTreeSet::new());
         Self {
             follower: Follower::new(names, false).keeping_messages(),
             nodes: ids.iter().map(|_| Node::default()).collect(),

@@ -137,15 +137,8 @@ impl Refusal {
             Self::Undecided(reason) => (ConformVerdict::Incomplete, "every event is explained", reason),
         };
         found.verdict = verdict;
-        found.divergence = Some(FoundDivergence {
-            at,
-            property: rule.to_owned(),
-            evidence: rule.to_owned(),
-            event: Some(event.to_string()),
-            explanation: Some(reason),
-            events: accepted,
-            ..FoundDivergence::default()
-        });
+        let divergence = FoundDivergence::new(rule, event.to_string(), reason);
+        found.divergence = Some(FoundDivergence { at, events: accepted, ..divergence });
     }
 }
 
