@@ -343,7 +343,7 @@ fn has_recovered(servers: &[&Server]) -> bool {
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Paxos>()
+    SystemEntry::of_protocol_with_constants::<Paxos>()
 }
 
 const READS_WAIT_FOR_NEW_ROUND: &str = "a read waits for a round that begins after it";

@@ -503,5 +503,5 @@ const MOST_SNAPSHOTS: u64 = 40;
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Raft>()
+    SystemEntry::of_protocol_with_constants::<Raft>()
 }

@@ -249,7 +249,7 @@ impl Protocol for Transactions {
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Transactions>()
+    SystemEntry::of_protocol_with_constants::<Transactions>()
 }
 
 /// The guards whose absence model-driven testing notices. The others need an inquiry from another shard, or more

@@ -197,7 +197,7 @@ impl FailureDetector {
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<FailureDetector>()
+    SystemEntry::of_protocol_with_constants::<FailureDetector>()
 }
 
 /// The probe period, which exceeds three round trips of the simulated network.

@@ -216,7 +216,7 @@ fn grants_answer_at_once(world: &World) -> bool {
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<LockService>()
+    SystemEntry::of_protocol_with_constants::<LockService>()
 }
 
 const NODE: NodeId = NodeId(0);

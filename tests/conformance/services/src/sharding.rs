@@ -223,5 +223,5 @@ impl Sharding {
 
 /// Returns the code as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Sharding>()
+    SystemEntry::of_protocol_with_constants::<Sharding>()
 }

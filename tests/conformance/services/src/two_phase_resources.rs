@@ -378,7 +378,7 @@ fn id_of(transaction: TransactionId) -> Id {
 
 /// Returns the code and its links as a row of a registry.
 pub fn row() -> SystemEntry {
-    SystemEntry::of_protocol::<Cluster>()
+    SystemEntry::of_protocol_with_constants::<Cluster>()
 }
 
 const COORDINATOR: NodeId = NodeId(0);
