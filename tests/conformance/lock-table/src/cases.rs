@@ -1,7 +1,7 @@
 //! The interleavings of the lock table. Its test cases run under loom or shuttle, and the model must explain each
 //! history.
 
-use super::history::{Answer, Moment, Operation, calls, describe_calls, describe_events, other_responses};
+use super::history::{Answer, LARGEST, Moment, Operation, calls, describe_calls, describe_events, other_responses};
 use super::mutants::MUTANTS;
 use super::threads::{NoOrder, check_linearizable};
 use proofmark_conform::alignment::{AlignedRun, AlignmentVerdict, align_history, unaligned_history};
@@ -107,9 +107,7 @@ const LOOM_DEEP: &[(&str, Explored)] = &[
 macro_rules! package {
     ($module:ident: $package:ident) => {
         mod $module {
-            use super::{
-                Answer, Bug, Counter, LockTable, MOST_OWNERS, Mode, Moment, Operation, Policy, as_json, judge,
-            };
+            use super::{Answer, Bug, Counter, LARGEST, LockTable, Mode, Moment, Operation, Policy, as_json, judge};
             use std::sync::Arc;
             use $package::cases::{self, Case, History, Recorder};
             use $package::table;
@@ -148,15 +146,7 @@ macro_rules! package {
                     table::Policy::WoundWait => Policy::WoundWait,
                 };
                 let eventual = case.fairness != table::Fairness::Strict;
-                LockTable {
-                    owners: MOST_OWNERS,
-                    keys: 2,
-                    policy,
-                    modes: Mode::ALL,
-                    generations: 0,
-                    eventual,
-                    bug: None,
-                }
+                LockTable { policy, eventual, ..LARGEST }
             }
 
             /// Returns this package's copy of a bug.

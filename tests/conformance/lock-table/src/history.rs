@@ -221,7 +221,7 @@ fn explain_try_upgrade(owner: usize, upgrade: Action, answer: Option<Answer>) ->
         Some(Answer::Done | Answer::Granted(_)) | None => vec![vec![Step::Takes(upgrade), does_not_wait(owner)]],
         Some(_) => {
             let would_wait = move |state: &State| {
-                any_owner_may_wait().next_state(state, upgrade).is_some_and(|after| after.asking.contains(owner))
+                LARGEST.next_state(state, upgrade).is_some_and(|after| after.asking.contains(owner))
             };
             vec![vec![Step::Refuses(upgrade)], vec![Step::Finds(Box::new(would_wait))]]
         }
@@ -260,18 +260,16 @@ fn does_not_wait(owner: usize) -> Step<LockTable> {
     Step::Finds(Box::new(move |state: &State| !state.asking.contains(owner)))
 }
 
-/// Returns a table whose policy lets every request wait.
-const fn any_owner_may_wait() -> LockTable {
-    LockTable {
-        owners: MOST_OWNERS,
-        keys: 2,
-        policy: Policy::Detect,
-        modes: Mode::ALL,
-        generations: 0,
-        eventual: false,
-        bug: None,
-    }
-}
+/// A table that is large enough for every case, and whose policy lets every request wait.
+pub(super) const LARGEST: LockTable = LockTable {
+    owners: MOST_OWNERS,
+    keys: 2,
+    policy: Policy::Detect,
+    modes: Mode::ALL,
+    generations: 0,
+    eventual: false,
+    bug: None,
+};
 
 /// Serializes a mode as its name.
 mod mode {
