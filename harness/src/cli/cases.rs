@@ -43,11 +43,7 @@ pub(super) fn run_here(registry: &Registry, arguments: &[OsString]) -> CommandRe
         return Err(InputError::unknown(&what, case, cases.iter().map(|known| known.name)).into());
     }
     mutant.map(|mutant| system.cluster.mutant(mutant)).transpose()?;
-    interleave::run_here(interleavings, case, mutant, wanted, |is_wrong| match is_wrong {
-        Some(false) => exit::OK,
-        Some(true) => exit::DIVERGED,
-        None => exit::INCOMPLETE,
-    })
+    interleave::run_here(interleavings, case, mutant, wanted)
 }
 
 /// A system has no concurrent code.

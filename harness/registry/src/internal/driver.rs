@@ -138,7 +138,7 @@ impl ReplaySummary {
             ConformVerdict::Ok => "harmless",
             ConformVerdict::Vacuous => "changed",
             ConformVerdict::Incomplete => "undecided",
-            ConformVerdict::Violated | ConformVerdict::Diverged => "reproduced",
+            _ => "reproduced",
         };
         Self { verdict, word, reason }
     }
