@@ -92,17 +92,17 @@ mod wire;
 
 pub use crate::replicated::change::AdminError;
 pub use admin::{NodeRole, NodeStatus};
-#[cfg(feature = "kv")]
-pub(crate) use admission::OTHER_DIRECTORY;
 pub use bug::Bug;
 #[doc(hidden)]
 pub use certificate::Certificate;
 pub(crate) use connection::Backoff;
 pub use connection::Connection;
 pub use driver::{Driver, Options};
-pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal};
+pub use handle::{Answer, COMMAND_BYTES, Handle, Refusal, TooLarge};
 #[cfg(feature = "kv")]
-pub(crate) use handle::{Gate, Gates};
+pub(crate) use handle::{Gate, Gates, command_bytes};
+#[cfg(feature = "kv")]
+pub(crate) use handshake::Rejected;
 pub use handshake::{Hello, Peer, VERSIONS, Welcome};
 pub use network::{InProcess, Network, Ping};
 pub(crate) use roles::RoleUse;

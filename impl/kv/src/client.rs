@@ -48,7 +48,8 @@ async fn put(client: &Client, Put { key, value, ttl, lease, if_value, if_missing
         Vec::from_iter(target.map(|target| Compare { key: key.clone(), result: CompareResult::Equal, target }));
     let success = vec![RequestOp::Put(PutRequest { key, value, lease })];
     let result = client.txn(TxnRequest { compare, success, failure: Vec::new() }).await;
-    let is_refused = matches!(result, Err(ClientError::Rejected(_) | ClientError::Refused(_)));
+    let is_refused =
+        matches!(result, Err(ClientError::Rejected(_) | ClientError::Refused(_) | ClientError::TooLarge(_)));
     if ttl.is_some() && (is_refused || matches!(result, Ok(TxnResponse { succeeded: false, .. }))) {
         // If this fails, the unused lease expires later.
         let _ = client.lease_revoke(lease).await;

@@ -175,7 +175,7 @@ impl From<io::Error> for Failure {
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let exit = match error {
-            ClientError::Refused(Refusal::Invalid(_)) => Exit::Usage,
+            ClientError::Refused(Refusal::Invalid(_)) | ClientError::TooLarge(_) => Exit::Usage,
             ClientError::Refused(Refusal::Denied(_)) => Exit::Denied,
             ClientError::Refused(_) | ClientError::Rejected(_) | ClientError::Interrupted(_) => Exit::Rejected,
             ClientError::Unavailable(_) => Exit::Unavailable,

@@ -10,6 +10,7 @@
 //! An earlier state of a directory has the right ID, so that is left to the [`RollbackGuard`]. The [`RolesGuard`]
 //! stops a node that lacks the roles of its peers.
 
+use super::handshake::OTHER_DIRECTORY;
 use super::roles::{RoleUse, RolesGuard};
 use super::rollback::{History, RollbackGuard};
 use super::wire::{encode, invalid};
@@ -233,5 +234,3 @@ async fn learn(
 /// The number of other nodes' IDs in a handshake, whose size is limited. The latest members usually have the highest
 /// numbers.
 const SHARED_IDS: usize = 1_024;
-/// The words by which a peer recognizes the refusal of its directory. A handshake has only a text for that.
-pub(crate) const OTHER_DIRECTORY: &str = "with another data directory";

@@ -42,7 +42,7 @@ impl<C: Part, O: Part> Connection<C, O> {
     /// # Errors
     /// Fails in the same cases as [`open`](Self::open).
     pub async fn open_as_operator(address: &str, tls: Option<&Tls>, cluster: Option<ClusterId>) -> io::Result<Self> {
-        Self::open_checked(Hello::of_client(cluster, true), address, tls).await
+        Self::open_checked(Hello::of_operator(cluster), address, tls).await
     }
 
     /// Connects without comparing types. Those of the store are fixed by the version of the protocol.
@@ -90,8 +90,8 @@ impl<C: Part, O: Part> Connection<C, O> {
     /// # Errors
     /// If the connection ends. The command may still take effect.
     pub async fn call(&self, command: C) -> io::Result<Answer<O>> {
-        if let Err(refusal) = command_bytes(&command) {
-            return Ok(Err(refusal));
+        if let Err(too_large) = command_bytes(&command) {
+            return Ok(Err(too_large.into()));
         }
         let (sender, answer) = oneshot::channel();
         if let Ok(place) = self.queue.reserve().await

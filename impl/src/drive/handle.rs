@@ -73,15 +73,18 @@ pub enum Refusal {
     Denied(String),
 }
 
-impl Refusal {
-    fn too_large(bytes: usize) -> Self {
-        Self::Invalid(format!("{TOO_LARGE} {bytes} bytes; the limit is {COMMAND_BYTES}"))
-    }
+/// A command that has more than [`COMMAND_BYTES`]. A node refuses it with [`Refusal::Invalid`], since released clients
+/// could not decode another variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the request has {bytes} bytes; the limit is {COMMAND_BYTES}")]
+pub struct TooLarge {
+    /// The size of the encoded command.
+    pub bytes: usize,
+}
 
-    /// Returns whether the command was refused because it has more than [`COMMAND_BYTES`].
-    pub fn is_too_large(&self) -> bool {
-        // The protocol has no variant for this refusal, and released clients could not decode a new one.
-        matches!(self, Self::Invalid(problem) if problem.starts_with(TOO_LARGE))
+impl From<TooLarge> for Refusal {
+    fn from(error: TooLarge) -> Self {
+        Self::Invalid(error.to_string())
     }
 }
 
@@ -229,17 +232,15 @@ impl Room {
 }
 
 /// Returns the size of a command, unless it is too large.
-pub(super) fn command_bytes(command: &impl Serialize) -> Result<usize, Refusal> {
+pub(crate) fn command_bytes(command: &impl Serialize) -> Result<usize, TooLarge> {
     match size(command) as usize {
         bytes @ ..=COMMAND_BYTES => Ok(bytes),
-        bytes => Err(Refusal::too_large(bytes)),
+        bytes => Err(TooLarge { bytes }),
     }
 }
 
 /// The size of the largest command: 1.5 MiB.
 pub const COMMAND_BYTES: usize = 3 << 19;
-/// The first words of the refusal of a larger command. They are part of the protocol.
-const TOO_LARGE: &str = "the request has";
 /// The bytes that a call counts besides its command, mostly for the answer.
 const CALL_BYTES: usize = 8 << 10;
 const NODE_ANSWER_BYTES: u64 = 128 << 20;

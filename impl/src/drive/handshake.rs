@@ -66,6 +66,24 @@ pub struct Welcome {
     pub incarnation: Option<u64>,
 }
 
+/// The answer of a node that rejects a connection, inside an [`io::Error`].
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Rejected {
+    /// The node knows the peer with another data directory.
+    #[error("rejected: {}", .0.escape_debug())]
+    OtherDirectory(String),
+    #[error("rejected: {}", .0.escape_debug())]
+    Other(String),
+}
+
+impl Rejected {
+    /// Decodes the reason. The protocol has only a text for it, in which [`OTHER_DIRECTORY`] is fixed.
+    pub(super) fn from_wire(reason: String) -> io::Error {
+        let kind = if reason.contains(OTHER_DIRECTORY) { Self::OtherDirectory } else { Self::Other };
+        io::Error::new(ErrorKind::PermissionDenied, kind(reason))
+    }
+}
+
 impl Hello {
     /// Returns the first frame of this version. A peer gets the credentials of a node without a data directory.
     pub fn new(cluster: Option<ClusterId>, peer: Option<Peer>) -> Self {
@@ -73,8 +91,13 @@ impl Hello {
         Self { magic: MAGIC, versions: VERSIONS, cluster, peer, protocol: unnamed(), is_operator: false, credentials }
     }
 
+    #[cfg(feature = "kv")]
     pub(crate) fn of_client(cluster: Option<ClusterId>, is_operator: bool) -> Self {
         Self { is_operator, ..Self::new(cluster, None) }
+    }
+
+    pub(crate) fn of_operator(cluster: Option<ClusterId>) -> Self {
+        Self { is_operator: true, ..Self::new(cluster, None) }
     }
 
     /// Sets the consensus protocol of a peer. The default is `raft`.
@@ -117,9 +140,7 @@ impl Hello {
             match Welcome::read(&mut wire).await? {
                 Ok(welcome) if self.versions.contains(&welcome.version) => Ok((wire, welcome)),
                 Ok(Welcome { version, .. }) => Err(invalid(format!("the node chose the unknown version {version}"))),
-                Err(reason) => {
-                    Err(io::Error::new(ErrorKind::PermissionDenied, format!("rejected: {}", reason.escape_debug())))
-                }
+                Err(reason) => Err(Rejected::from_wire(reason)),
             }
         };
         in_time("no answer to the handshake", connect).await
@@ -239,3 +260,6 @@ const INCARNATION_MARK: [u8; 4] = *b"PMIN";
 const FRAME_BYTES: usize = 64 << 10;
 /// The advice for a peer or a client that is too old.
 const UPGRADE_PATH: &str = "upgrade all nodes and clients to release f92a1dbb first, and then to this one";
+
+/// The words by which a peer recognizes the refusal of its directory. They are part of the protocol.
+pub(super) const OTHER_DIRECTORY: &str = "with another data directory";

@@ -17,7 +17,7 @@ use super::{
     TxnResponse, WatchRequest,
 };
 use crate::Planted;
-use crate::drive::{Answer, Identity, Refusal, Tls};
+use crate::drive::{Answer, Identity, Refusal, Tls, TooLarge};
 use crate::replicated::Bytes;
 use parking_lot::Mutex;
 use router::Router;
@@ -72,6 +72,9 @@ pub enum ClientError {
     /// The request is invalid or not permitted, or a disk is full.
     #[error(transparent)]
     Refused(#[from] Refusal),
+    /// The request is larger than any node accepts.
+    #[error(transparent)]
+    TooLarge(#[from] TooLarge),
     /// No node has accepted the request in time.
     #[error("the cluster is unavailable: {0}")]
     Unavailable(String),

@@ -7,6 +7,7 @@
 use super::contents::{Seq, compare_by};
 use super::keyspace::{Keys, Keyspace};
 use super::size::{Page, Size};
+use super::watches::Detail;
 use super::{ANSWER_BYTES, ANSWER_KEYS, Event, KeyRange, KeyValue, Rejection, WatchRequest, WatchResponse};
 use crate::replicated::discard;
 use crate::tree::{Tree, Weight};
@@ -154,14 +155,14 @@ impl History {
     pub(super) fn watch(
         &self,
         request @ WatchRequest { range, start_revision }: &WatchRequest,
-        with_previous: bool,
+        detail: Detail,
         revision: u64,
         revision_bytes: u64,
     ) -> Result<(WatchResponse, Previous), Rejection> {
         if let Some((last, displaced)) = self.displaced_at(*start_revision) {
-            return displaced.watch(request, with_previous, *last, revision_bytes);
+            return displaced.watch(request, detail, *last, revision_bytes);
         }
-        let oldest = self.oldest.max(if with_previous { self.oldest_with_previous } else { 0 });
+        let oldest = self.oldest.max(if detail == Detail::WithPrevious { self.oldest_with_previous } else { 0 });
         if *start_revision < self.oldest {
             return Err(Rejection::Compacted { oldest });
         }
@@ -178,7 +179,7 @@ impl History {
             } else if revision > current {
                 (current, before, total) = (revision, events.len(), Size::default());
             }
-            let Some(size) = change.weigh(range, with_previous) else { continue };
+            let Some(size) = change.weigh(range, detail) else { continue };
             total = total + size;
             let is_too_large = total.bytes() > revision_bytes || total.value_bytes > ANSWER_BYTES;
             if revision < oldest || is_too_large && before == 0 {
@@ -192,7 +193,7 @@ impl History {
             page.take(size);
             for (event, old) in change.events(revision, range) {
                 events.push(event);
-                if with_previous {
+                if detail == Detail::WithPrevious {
                     previous.push(old.cloned());
                 }
             }
@@ -261,7 +262,7 @@ impl History {
 
 impl Change {
     /// Returns the size of its events in a range, if there are any. Their previous values count if they are wanted.
-    fn weigh(&self, range: &KeyRange, with_previous: bool) -> Option<Size> {
+    fn weigh(&self, range: &KeyRange, detail: Detail) -> Option<Size> {
         let (events, previous) = match self {
             Self::Put(kv, _) if !range.contains(&kv.key) => return None,
             Self::Put(kv, old) => (Size::of(kv), old.as_ref().map_or_else(Size::default, Size::of)),
@@ -270,7 +271,7 @@ impl Change {
                 (Size { value_bytes: 0, ..deleted }, deleted)
             }
         };
-        let value_bytes = events.value_bytes + if with_previous { previous.value_bytes } else { 0 };
+        let value_bytes = events.value_bytes + if detail == Detail::WithPrevious { previous.value_bytes } else { 0 };
         (events.keys > 0).then_some(Size { value_bytes, ..events })
     }
 

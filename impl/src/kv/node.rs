@@ -13,7 +13,7 @@ mod status;
 use super::backup::Downloads;
 use super::expiry::Expiry;
 use super::validate::validate;
-use super::watches::Watches;
+use super::watches::{Detail, Watches};
 use super::{
     Bug, Call, Command, LeaseResponse, Limits, Outcome, Rejection, Request, Response, StatusResponse, Store,
     WatchRequest,
@@ -306,8 +306,8 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
             Request::RangeAt { revision, .. } if *revision > self.store().revision() => Reply::Busy { id },
             request if self.reads_locally(request) => done(self.store().read(&call.request)),
             _ if !self.leads && self.is_disk_full => self.not_leader(id),
-            Request::Watch(watch) => self.watch(now, id, watch.clone(), false)?,
-            Request::WatchWithPrevious(watch) => self.watch(now, id, watch.clone(), true)?,
+            Request::Watch(watch) => self.watch(now, id, watch.clone(), Detail::Events)?,
+            Request::WatchWithPrevious(watch) => self.watch(now, id, watch.clone(), Detail::WithPrevious)?,
             Request::SnapshotPart { id, offset } => done(self.downloads.part(*id, *offset, now)),
             Request::MoveLeader(_) | Request::Restricted(_) if !self.leads => self.not_leader(id),
             Request::Restricted(restricted) => {
@@ -353,13 +353,13 @@ impl<L: ReplicatedLog<Entry>> Node<L> {
         }
     }
 
-    fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest, with_previous: bool) -> Option<Reply> {
+    fn watch(&mut self, now: Time, id: u64, mut watch: WatchRequest, detail: Detail) -> Option<Reply> {
         if self.watches.is_full() {
             return Some(Reply::Busy { id });
         }
         mutate!(self, WatchIgnoresCompaction => self.skip_compacted(&mut watch));
         self.watches
-            .start(id, watch, with_previous, now, self.server.machine().machine())
+            .start(id, watch, detail, now, self.server.machine().machine())
             .map(|output| Reply::Done { id, output })
     }
 

@@ -12,6 +12,7 @@ use super::leases::{self, Leases};
 use super::members::Members;
 use super::size::{ITEM_BYTES, Page, Size};
 use super::tail::Tail;
+use super::watches::Detail;
 use super::{
     ANSWER_BYTES, Bug, DeleteRangeResponse, KeyRange, Outcome, PutRequest, RangeRequest, RangeResponse, Rejection,
     Request, RequestOp, Response, ResponseOp, Role, SnapshotResponse, TxnRequest, TxnResponse, WatchRequest,
@@ -236,17 +237,17 @@ impl Store {
         self.leases.purge(&mut keys);
     }
 
-    fn watch(&self, watch: &WatchRequest, with_previous: bool) -> Result<(WatchResponse, Previous), Rejection> {
+    fn watch(&self, watch: &WatchRequest, detail: Detail) -> Result<(WatchResponse, Previous), Rejection> {
         // A huge answer pauses the node, so it is given only where the quota limits it.
-        let allows_any_deletion = !with_previous && self.limits.quota_bytes <= WATCHABLE_QUOTA_BYTES;
+        let allows_any_deletion = detail == Detail::Events && self.limits.quota_bytes <= WATCHABLE_QUOTA_BYTES;
         let revision_bytes = if allows_any_deletion { WATCHABLE_QUOTA_BYTES + ANSWER_BYTES } else { ANSWER_BYTES };
-        self.history.watch(watch, with_previous, self.revision(), revision_bytes)
+        self.history.watch(watch, detail, self.revision(), revision_bytes)
     }
 
     pub(super) fn read(&self, request: &Request) -> Outcome {
         Ok(match request {
             Request::Range(range) => Response::Range(self.range(range)),
-            Request::Watch(watch) => Response::Watch(self.watch(watch, false)?.0),
+            Request::Watch(watch) => Response::Watch(self.watch(watch, Detail::Events)?.0),
             Request::Txn(txn) => {
                 let (succeeded, ops) = self.choose(txn);
                 let mut page = Page::new(0);
@@ -258,7 +259,7 @@ impl Store {
             Request::Transact(transaction) => Response::Transact(self.read_transaction(transaction)?),
             Request::RangeAt { revision, read } => Response::Transact(self.read_at(*revision, read)?),
             Request::WatchWithPrevious(watch) => {
-                let (response, previous) = self.watch(watch, true)?;
+                let (response, previous) = self.watch(watch, Detail::WithPrevious)?;
                 Response::WatchWithPrevious(response, previous)
             }
             Request::LeaseList => Response::LeaseList(self.leases.ids()?),

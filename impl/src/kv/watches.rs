@@ -12,6 +12,14 @@ use proofmark_core::Time;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+/// The contents of a watch's answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Detail {
+    Events,
+    /// Each event comes with the key as it was before.
+    WithPrevious,
+}
+
 /// Invariant: there are at most `MOST` in all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Watches {
@@ -27,7 +35,7 @@ pub(super) struct Watches {
 struct Watch {
     id: u64,
     request: WatchRequest,
-    with_previous: bool,
+    detail: Detail,
     deadline: Time,
 }
 
@@ -49,11 +57,11 @@ impl Watches {
         &mut self,
         id: u64,
         request: WatchRequest,
-        with_previous: bool,
+        detail: Detail,
         now: Time,
         store: &Store,
     ) -> Option<Outcome> {
-        let mut watch = Watch { id, request, with_previous, deadline: now + tuned!(WatchWait, WAIT) };
+        let mut watch = Watch { id, request, detail, deadline: now + tuned!(WatchWait, WAIT) };
         if store.history.has_large_deletion(&watch.request) {
             self.large.push_back((watch, store.clone()));
             return None;
@@ -118,7 +126,7 @@ impl Watch {
 
     fn to_request(&self) -> Request {
         let request = self.request.clone();
-        if self.with_previous { Request::WatchWithPrevious(request) } else { Request::Watch(request) }
+        if self.detail == Detail::WithPrevious { Request::WatchWithPrevious(request) } else { Request::Watch(request) }
     }
 }
 

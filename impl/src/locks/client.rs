@@ -26,7 +26,7 @@ pub use guard::Guard;
 use super::service::{Acquire, Bug, HANDLES, Request, Response, Session};
 use crate::drive::host;
 use crate::{Planted, kv};
-use keeper::Keeper;
+use keeper::{Keeper, OnTimeout};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
@@ -193,7 +193,8 @@ impl Client {
         };
         // From here on, dropping the guard withdraws the request.
         let mut guard = Guard::new(self.clone(), ticket);
-        match self.keeper.complete(ticket, acquire.waits).await? {
+        let on_timeout = if acquire.waits { OnTimeout::Retry } else { OnTimeout::Fail };
+        match self.keeper.complete(ticket, on_timeout).await? {
             Response::Granted { sequencer, data } => guard.grant(sequencer, data),
             Response::Over if acquire.waits => return Err(Error::Full),
             other => return Err(failure(&other)),

@@ -111,7 +111,7 @@ impl From<ClientError> for Error {
                 NO_SPACE.because(error)
             }
             ClientError::Refused(Refusal::Denied(_)) => PERMISSION_DENIED.because(error),
-            ClientError::Refused(refusal) if refusal.is_too_large() => TOO_LARGE.because(refusal),
+            ClientError::TooLarge(_) => TOO_LARGE.because(error),
             ClientError::Refused(Refusal::Invalid(problem)) => Self::invalid(problem.clone()),
             // Only this error leaves the outcome open, so it is also right for all that we do not know.
             _ => TIMEOUT.because(error),

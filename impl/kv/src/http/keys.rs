@@ -27,7 +27,7 @@ impl Caller {
             (result.revision, result)
         };
         let header = self.gateway.header(current).await;
-        self.hold(Json::message(|json| write_range(json.header(header), &result)), false)
+        self.hold(Json::message(|json| write_range(json.header(header), &result)))
     }
 
     /// Returns the current revision, and the keys as they were at another.
@@ -61,7 +61,7 @@ impl Caller {
             only_keys(result?)?
         };
         let header = self.gateway.header(result.revision).await;
-        self.hold(Json::message(|json| write_put(json.header(header), &result)), true)
+        Ok(self.hold_after_write(Json::message(|json| write_put(json.header(header), &result))))
     }
 
     pub(super) async fn delete(&self, delete: Delete) -> Result<Bytes> {
@@ -77,7 +77,7 @@ impl Caller {
             keys_result(done.revision, done.deleted)
         };
         let header = self.gateway.header(result.revision).await;
-        self.hold(Json::message(|json| write_delete(json.header(header), &result)), true)
+        Ok(self.hold_after_write(Json::message(|json| write_delete(json.header(header), &result))))
     }
 
     pub(super) async fn txn(&self, txn: Txn) -> Result<Bytes> {
@@ -87,7 +87,8 @@ impl Caller {
         let result = self.transact(transaction).await?;
         check_revisions(&txn, &result)?;
         let header = self.gateway.header(result.revision).await;
-        self.hold(Json::message(|json| write_txn(json.header(header), &txn, &result)), writes)
+        let answer = Json::message(|json| write_txn(json.header(header), &txn, &result));
+        if writes { Ok(self.hold_after_write(answer)) } else { self.hold(answer) }
     }
 
     /// Executes a transaction.
@@ -128,12 +129,16 @@ impl Caller {
         }
     }
 
-    /// Counts an answer against the memory for slow readers. The answer to a write is sent in any case.
-    pub(super) fn hold(&self, answer: Vec<u8>, has_written: bool) -> Result<Bytes> {
+    /// Counts an answer against the memory for slow readers.
+    pub(super) fn hold(&self, answer: Vec<u8>) -> Result<Bytes> {
+        Ok(self.gateway.memory.try_reserve(answer.len()).ok_or_else(no_room)?.fill(answer))
+    }
+
+    /// Counts the answer to a write if there is room. It is sent in any case.
+    fn hold_after_write(&self, answer: Vec<u8>) -> Bytes {
         match self.gateway.memory.try_reserve(answer.len()) {
-            Some(room) => Ok(room.fill(answer)),
-            None if has_written => Ok(answer.into()),
-            None => Err(no_room()),
+            Some(room) => room.fill(answer),
+            None => answer.into(),
         }
     }
 }

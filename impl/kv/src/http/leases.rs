@@ -125,7 +125,7 @@ impl Caller {
                 None => json.signed("TTL", -1),
             };
         });
-        self.hold(answer, false)
+        self.hold(answer)
     }
 
     pub(super) async fn leases(&self, Empty {}: Empty) -> Result<Bytes> {
@@ -134,7 +134,7 @@ impl Caller {
         let answer = Json::message(|json| {
             json.header(header).objects("leases", ids, |json, id| _ = json.signed("ID", id.cast_signed()));
         });
-        self.hold(answer, false)
+        self.hold(answer)
     }
 }
 

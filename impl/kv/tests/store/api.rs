@@ -88,7 +88,9 @@ async fn requests_beyond_a_limit_change_nothing(protocol: Protocol) {
     let Cluster { client, .. } = &Cluster::start(protocol, 1, |options| options.limits.quota_bytes = 2_000);
     client.put("a", vec![1; 1_500]).await.unwrap();
     assert_has(&client.put("", "").await.unwrap_err(), "the key is empty");
-    assert_has(&client.put("b", vec![0; 2 << 20]).await.unwrap_err(), "the limit is 1572864");
+    let large = client.put("b", vec![0; 2 << 20]).await.unwrap_err();
+    assert!(matches!(large, ClientError::TooLarge(_)), "{large}");
+    assert_has(&large, "the limit is 1572864");
     assert_has(&client.lease_grant(Duration::MAX).await.unwrap_err(), "the time to live");
     assert_eq!(client.put("b", "").await, Err(Rejection::QuotaExceeded(2_000).into()));
     assert_eq!(client.put("a", vec![2; 1_500]).await, Ok(3));

@@ -20,6 +20,14 @@ pub struct Leader {
     pub(super) transferee: Option<NodeId>,
 }
 
+/// The treatment of a member for which there are no values to send, or whose window is full.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum IfNoValues {
+    Skip,
+    /// The member gets an empty message, with the ballot, the chosen slots and the round of reads.
+    SendEmpty,
+}
+
 impl Leader {
     /// Returns the progress of the leader itself, and then that of the other members.
     pub fn progress(&self) -> &[Progress] {
@@ -82,7 +90,7 @@ impl<C: Part> Paxos<C> {
             self.vote(chosen, values.into_vec().into(), out);
         }
         self.acknowledge(id, out);
-        self.broadcast_accept(true, out);
+        self.broadcast_accept(IfNoValues::SendEmpty, out);
     }
 
     pub(super) fn propose_commands(&mut self, commands: Batch<C>, out: &mut Outbox<C>) {
@@ -118,14 +126,14 @@ impl<C: Part> Paxos<C> {
     pub(super) fn propose(&mut self, values: Values<C>, out: &mut Outbox<C>) {
         self.vote(self.log.accepted(), values, out);
         self.acknowledge(self.config.id, out);
-        self.broadcast_accept(false, out);
+        self.broadcast_accept(IfNoValues::Skip, out);
     }
 
     pub(super) fn broadcast_heartbeat(&mut self, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.progress[1..].iter_mut().for_each(Progress::allow_probe);
         self.rearm_heartbeat(out);
-        self.broadcast_accept(true, out);
+        self.broadcast_accept(IfNoValues::SendEmpty, out);
         self.maybe_send_take_over(out);
     }
 
@@ -136,16 +144,16 @@ impl<C: Part> Paxos<C> {
 
     /// Calls [`Self::send_accept`] for each other member.
     #[inline]
-    pub(super) fn broadcast_accept(&mut self, always: bool, out: &mut Outbox<C>) {
+    pub(super) fn broadcast_accept(&mut self, if_no_values: IfNoValues, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &self.role else { return };
         for position in 1..leader.progress.len() {
-            self.send_accept(position, always, out);
+            self.send_accept(position, if_no_values, out);
         }
     }
 
-    /// Sends values until the window is full; if `always`, at least an empty message. They need not wait for the disk:
-    /// a leader that crashes never uses its ballot again.
-    pub(super) fn send_accept(&mut self, position: usize, mut always: bool, out: &mut Outbox<C>) {
+    /// Sends values until the window is full. They need not wait for the disk: a leader that crashes never uses its
+    /// ballot again.
+    pub(super) fn send_accept(&mut self, position: usize, if_no_values: IfNoValues, out: &mut Outbox<C>) {
         let Role::Leader(leader) = &mut self.role else { return };
         let peer = &mut leader.progress[position];
         let log = &self.log;
@@ -156,6 +164,7 @@ impl<C: Part> Paxos<C> {
         if peer.sent < log.start() {
             Self::send_parts(peer, log, limits, out);
         }
+        let mut always = if_no_values == IfNoValues::SendEmpty;
         while peer.sent < log.accepted() || always {
             let after = peer.sent;
             let count = peer.take_batch(log, limits);
@@ -193,7 +202,7 @@ impl<C: Part> Paxos<C> {
             return self.end_ballot(out);
         }
         if lacks {
-            self.send_accept(position, false, out);
+            self.send_accept(position, IfNoValues::Skip, out);
         }
         if has_reads {
             self.continue_reads(out);

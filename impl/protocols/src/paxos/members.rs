@@ -1,5 +1,6 @@
 //! Members, their quorums, and their change by a stop sign.
 
+use super::leader::IfNoValues;
 use super::{Batch, Bug, Outbox, Paxos, Role, Value};
 use proofmark_core::{NodeId, Part};
 use serde::{Deserialize, Serialize};
@@ -117,7 +118,7 @@ impl<C: Part> Paxos<C> {
         let Role::Leader(leader) = &self.role else { return };
         let leaves = |&position: &usize| !self.members().contains(leader.progress[position].id);
         for position in (1..leader.progress.len()).filter(leaves).collect::<Vec<_>>() {
-            self.send_accept(position, true, out);
+            self.send_accept(position, IfNoValues::SendEmpty, out);
         }
         let target = self.target.take().filter(|target| target != self.members());
         self.step_down(out);

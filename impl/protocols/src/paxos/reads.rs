@@ -3,6 +3,7 @@
 //! An accept quorum confirms that it has promised no higher ballot. It meets every prepare quorum, so no higher ballot
 //! had chosen anything when the read began. The values of lower ballots are among those that the leader has recovered.
 
+use super::leader::IfNoValues;
 use super::{Bug, Outbox, Paxos, Reply, Role};
 use proofmark_core::Part;
 
@@ -74,7 +75,7 @@ impl<C: Part> Paxos<C> {
             leader.reads.confirming = std::mem::take(&mut leader.reads.waiting);
             leader.reads.rounds += 1;
             leader.progress[0].round = leader.reads.rounds;
-            self.broadcast_accept(true, out);
+            self.broadcast_accept(IfNoValues::SendEmpty, out);
         }
     }
 }

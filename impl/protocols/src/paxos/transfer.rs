@@ -1,5 +1,6 @@
 //! Leadership transfer, on request or because the leader is no longer a voter.
 
+use super::leader::IfNoValues;
 use super::{Ballot, Message, Outbox, Paxos, Role, Timer};
 use proofmark_core::{NodeId, Part, Wait};
 
@@ -27,7 +28,7 @@ impl<C: Part> Paxos<C> {
         });
         let Some(position) = successor.filter(|_| self.log.chosen() == last) else { return };
         let to = leader.progress[position].id;
-        self.send_accept(position, true, out);
+        self.send_accept(position, IfNoValues::SendEmpty, out);
         out.send_early(to, Message::TakeOver(self.log.promised()));
         if is_removed {
             self.step_down(out);

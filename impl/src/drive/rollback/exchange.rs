@@ -1,12 +1,13 @@
 //! The exchange of sightings between the handshake and the first message of a connection.
 
 use super::{RollbackGuard, Sighting, Sightings};
+use crate::drive::handshake::Rejected;
 use crate::drive::progress::Receipt;
 use crate::drive::tcp::Frame;
 use crate::drive::wire::{Wire, Writer, in_time, invalid};
 use crate::wal::Progress;
 use proofmark_core::NodeId;
-use std::io::{self, ErrorKind};
+use std::io;
 
 /// The side of the node that has accepted a peer's connection.
 pub(in crate::drive) struct Witness<'a> {
@@ -28,9 +29,7 @@ impl RollbackGuard {
         };
         match in_time("no answer to the sightings", exchange).await? {
             Some(Ok(sightings)) => self.take(peer, sightings).map(drop),
-            Some(Err(reason)) => {
-                Err(io::Error::new(ErrorKind::PermissionDenied, format!("rejected: {}", reason.escape_debug())))
-            }
+            Some(Err(reason)) => Err(Rejected::from_wire(reason)),
             None => Err(io::Error::other("closed by the peer")),
         }
     }

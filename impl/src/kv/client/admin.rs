@@ -227,7 +227,7 @@ async fn ask_all<T: Send + 'static>(
     for (id, address) in addresses {
         let (ClientOptions { tls, attempt_timeout, .. }, call) = (options.clone(), call.clone());
         let ask = async move {
-            let hello = Hello::of_client(cluster, true);
+            let hello = Hello::of_operator(cluster);
             Connection::<Call, Outcome>::open_with(hello, &address, tls.as_ref()).await?.call(call).await
         };
         tasks.spawn(async move {

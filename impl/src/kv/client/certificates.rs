@@ -18,8 +18,7 @@ impl Client {
         let ask = |(id, address): (NodeId, String)| {
             let tls = tls.clone();
             async move {
-                let open =
-                    Connection::<Call, Outcome>::open_with(Hello::of_client(cluster, true), &address, Some(&tls));
+                let open = Connection::<Call, Outcome>::open_with(Hello::of_operator(cluster), &address, Some(&tls));
                 Some((id, timeout(limit, open).await.ok()?.ok()?.certificate_expiry()?))
             }
         };

@@ -2,7 +2,7 @@
 
 use super::{ClientError, ClientOptions, Result, after, probe};
 use crate::Planted;
-use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal, Welcome};
+use crate::drive::{Answer, Backoff, ClusterId, Connection, Hello, Identity, Refusal, Welcome, command_bytes};
 use crate::kv::serve::{Boxed, shards_in};
 use crate::kv::{Bug, Call, Outcome, Rejection, Request, Response, watches};
 use crate::locks::service;
@@ -117,6 +117,10 @@ impl Router {
                 patience = patience.saturating_mul(2).min(self.options.attempt_timeout);
             }
             match attempt {
+                // The protocol has only a text for this refusal.
+                Ok(Err(ClientError::Refused(Refusal::Invalid(_)))) if let Err(too_large) = command_bytes(&call) => {
+                    break too_large.into();
+                }
                 // These answers do not come from the session, so an earlier attempt may have had another result.
                 Ok(Err(
                     error @ (ClientError::Rejected(Rejection::SessionExpired | Rejection::NotUpgraded(_))

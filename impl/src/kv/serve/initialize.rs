@@ -2,7 +2,7 @@
 
 use super::remembered::Remembered;
 use super::{Boxed, ServeError, ServeOptions, Start, restore, sharded, shards_in};
-use crate::drive::{Hello, Identity, OTHER_DIRECTORY, Peer, RoleUse, SideValue, Storage, Welcome, host};
+use crate::drive::{Hello, Identity, Peer, Rejected, RoleUse, SideValue, Storage, Welcome, host};
 use crate::kv::client::{probe, statuses};
 use crate::kv::{Backup, ClientOptions, Consensus, Role};
 use crate::wal::SideFile;
@@ -116,7 +116,7 @@ impl ServeOptions {
             let hello = Hello::new(Some(self.cluster()), Some(peer)).with_protocol(&self.protocol_name());
             let answer = timeout(options.attempt_timeout, hello.probe(&address, options.tls.as_ref())).await;
             if let Ok(Err(error)) = answer
-                && error.to_string().contains(OTHER_DIRECTORY)
+                && let Some(Rejected::OtherDirectory(_)) = error.get_ref().and_then(|cause| cause.downcast_ref())
             {
                 return Err(format!("node {to} would refuse this node: {error}"));
             }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::kv::backup::Safeguards;
+use crate::kv::watches::Detail;
 use crate::kv::{Event, KeyValue, LeaseDetails};
 use crate::replicated::Bytes;
 use fastrand::Rng;
@@ -77,14 +78,14 @@ fn a_revision_that_is_too_large_for_an_answer_is_compacted_for_that_watch() {
         execute(&mut store, Request::Put(PutRequest { value: value.clone(), ..put(number, 0) }));
     }
     execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
-    let events = |range, start_revision, with_previous| {
-        let (response, _) = store.watch(&WatchRequest { range, start_revision }, with_previous)?;
+    let events = |range, start_revision, detail| {
+        let (response, _) = store.watch(&WatchRequest { range, start_revision }, detail)?;
         Ok((response.events.len(), response.next_revision))
     };
-    assert_eq!(events(KeyRange::prefix(""), 34, true), Ok((1, 35)));
-    assert_eq!(events(KeyRange::prefix(""), 35, true), Err(Rejection::Compacted { oldest: 36 }));
-    assert_eq!(events(KeyRange::key(key(7)), 35, true), Ok((1, 36)));
-    assert_eq!(events(KeyRange::prefix(""), 35, false), Ok((33, 36)));
+    assert_eq!(events(KeyRange::prefix(""), 34, Detail::WithPrevious), Ok((1, 35)));
+    assert_eq!(events(KeyRange::prefix(""), 35, Detail::WithPrevious), Err(Rejection::Compacted { oldest: 36 }));
+    assert_eq!(events(KeyRange::key(key(7)), 35, Detail::WithPrevious), Ok((1, 36)));
+    assert_eq!(events(KeyRange::prefix(""), 35, Detail::Events), Ok((33, 36)));
 }
 
 #[test]
@@ -97,9 +98,9 @@ fn a_watch_gets_any_deletion_up_to_the_watchable_quota() {
     execute(&mut store, Request::DeleteRange(KeyRange::prefix("")));
     let watch = WatchRequest { range: KeyRange::prefix(""), start_revision: 1_002 };
     store.limits.quota_bytes = WATCHABLE_QUOTA_BYTES;
-    assert_eq!(store.watch(&watch, false).unwrap().0.events.len(), 1_000);
+    assert_eq!(store.watch(&watch, Detail::Events).unwrap().0.events.len(), 1_000);
     store.limits.quota_bytes += 1;
-    assert_eq!(store.watch(&watch, false), Err(Rejection::Compacted { oldest: 1_003 }));
+    assert_eq!(store.watch(&watch, Detail::Events), Err(Rejection::Compacted { oldest: 1_003 }));
 }
 
 #[test]
@@ -112,7 +113,7 @@ fn watches_get_past_a_deletion_that_is_larger_than_the_history() {
     execute(&mut store, Request::Put(put(4_999, 0)));
     store.tick();
     let events = |store: &Store, range, start_revision| {
-        let (response, _) = store.watch(&WatchRequest { range, start_revision }, false)?;
+        let (response, _) = store.watch(&WatchRequest { range, start_revision }, Detail::Events)?;
         Ok((response.events.len(), response.next_revision))
     };
     assert_eq!(events(&store, KeyRange::key(key(4_999)), 5_000), Ok((1, 5_003)));
@@ -136,7 +137,7 @@ fn watches_get_past_deletions_that_are_huge_only_together() {
     execute(&mut store, Request::Txn(TxnRequest { success: vec![delete(0), delete(2_500)], ..TxnRequest::default() }));
     execute(&mut store, Request::Put(put(0, 0)));
     let (response, _) =
-        store.watch(&WatchRequest { range: KeyRange::prefix(""), start_revision: 5_002 }, false).unwrap();
+        store.watch(&WatchRequest { range: KeyRange::prefix(""), start_revision: 5_002 }, Detail::Events).unwrap();
     assert_eq!((response.events.len(), response.next_revision), (5_000, 5_003));
 }
 
@@ -147,7 +148,7 @@ fn previous_keys_are_known_only_after_the_snapshot() {
     let mut store: Store = postcard::from_bytes(&postcard::to_vec(&store).unwrap()).unwrap();
     let old = Arc::new(store.keys.get(&key(1)).unwrap().clone());
     execute(&mut store, Request::Put(put(1, 0)));
-    let watch = |range, start_revision| store.watch(&WatchRequest { range, start_revision }, true);
+    let watch = |range, start_revision| store.watch(&WatchRequest { range, start_revision }, Detail::WithPrevious);
     assert_eq!(watch(KeyRange::key(key(1)), 2), Err(Rejection::Compacted { oldest: 3 }));
     assert_eq!(watch(KeyRange::key(key(1)), 3).unwrap().1, [Some(old)]);
     assert_eq!(watch(KeyRange::key(key(2)), 2).unwrap().0.next_revision, 4);
@@ -162,7 +163,7 @@ fn a_snapshot_with_a_part_of_a_compacted_revision_opens() {
     let stored = ([&[deletion(1, 5)], &kept[..]].concat(), 0_u64, 6_u64);
     let history: History = postcard::from_bytes(&postcard::to_vec(&stored).unwrap()).unwrap();
     let watch = WatchRequest { range: KeyRange::prefix(""), start_revision: 6 };
-    assert_eq!(history.watch(&watch, false, 6, u64::MAX).unwrap().0.events, kept);
+    assert_eq!(history.watch(&watch, Detail::Events, 6, u64::MAX).unwrap().0.events, kept);
 }
 
 impl Model {

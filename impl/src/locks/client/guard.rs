@@ -1,5 +1,6 @@
 //! A lock that was granted.
 
+use super::keeper::OnTimeout;
 use super::{Client, Error, Result, Status, failure};
 use crate::kv::ClientError;
 use crate::locks::service::{Phase, Request, Response, Ticket};
@@ -89,7 +90,7 @@ impl Guard {
     /// background, so the error is [`ClientError::Unknown`].
     pub async fn release(self) -> Result<()> {
         self.client.keeper.session.lock().release(self.ticket);
-        match self.client.keeper.complete(self.ticket, false).await {
+        match self.client.keeper.complete(self.ticket, OnTimeout::Fail).await {
             Ok(Response::Over) => Ok(()),
             Ok(other) => Err(failure(&other)),
             Err(Error::Cluster(error)) => Err(ClientError::into_unknown(error).into()),
@@ -107,7 +108,7 @@ impl Drop for Guard {
         drop(session);
         if !is_over {
             let client = self.client.clone();
-            keeper.runtime.spawn(async move { client.keeper.complete(ticket, true).await });
+            keeper.runtime.spawn(async move { client.keeper.complete(ticket, OnTimeout::Retry).await });
         }
     }
 }

@@ -22,6 +22,13 @@ pub(super) struct Keeper {
     pub(super) planted: Planted<Bug>,
 }
 
+/// The reaction to a call that the cluster has not completed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnTimeout {
+    Fail,
+    Retry,
+}
+
 impl Keeper {
     pub(super) fn new(cluster: kv::Client, session: Session, planted: Planted<Bug>) -> Self {
         Self { cluster, session: Mutex::new(session), runtime: Handle::current(), changed: Notify::new(), planted }
@@ -57,8 +64,8 @@ impl Keeper {
         if was_lost { Ok(()) } else { self.send(request).await.map(drop) }
     }
 
-    /// Sends the request of an attempt until it has a final answer. Unless it `persists`, a timeout ends it too.
-    pub(super) async fn complete(&self, ticket: Ticket, persists: bool) -> Result<Response> {
+    /// Sends the request of an attempt until it has a final answer.
+    pub(super) async fn complete(&self, ticket: Ticket, on_timeout: OnTimeout) -> Result<Response> {
         let exchange = async {
             loop {
                 let Some(request) = self.with_session(|session, now| session.request(now, ticket)) else {
@@ -68,7 +75,7 @@ impl Keeper {
                 match self.send(request).await {
                     Ok(Response::Queued(_)) => sleep_until(next_poll).await,
                     denied @ Err(Error::Cluster(kv::ClientError::Refused(Refusal::Denied(_)))) => return denied,
-                    Err(Error::Cluster(_)) if persists => sleep_until(next_poll).await,
+                    Err(Error::Cluster(_)) if on_timeout == OnTimeout::Retry => sleep_until(next_poll).await,
                     result => return result,
                 }
             }

@@ -88,6 +88,13 @@ struct Attempt {
     written: u64,
 }
 
+/// The way in which a session ends. Only an expiry starts the lock-delays of its locks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    Closed,
+    Expired,
+}
+
 impl StateMachine for Locks {
     type Command = Command;
     type Output = Response;
@@ -154,7 +161,7 @@ impl Locks {
                 Response::Done
             }
             Request::Close(session) => {
-                self.end_session(session.number, false);
+                self.end_session(session.number, Ending::Closed);
                 Response::SessionEnded
             }
             Request::Acquire(ticket, acquire) => self.acquire(*ticket, acquire),
@@ -260,7 +267,7 @@ impl Locks {
 impl Locks {
     fn expire(&mut self, countdown: u64) {
         match self.countdowns.stop(countdown).map(|countdown| countdown.subject) {
-            Some(Subject::Session(number)) => self.end_session(number, true),
+            Some(Subject::Session(number)) => self.end_session(number, Ending::Expired),
             Some(Subject::Delay(name)) => {
                 self.by_name.get_mut(&name).expect("a delayed lock is kept").delay = None;
                 mutate!(self, DelayEndServesNobody => return);
@@ -270,14 +277,14 @@ impl Locks {
         }
     }
 
-    fn end_session(&mut self, number: u64, has_expired: bool) {
+    fn end_session(&mut self, number: u64, ending: Ending) {
         let session = self.sessions.remove(&number).expect("the session is open");
         self.countdowns.stop(session.countdown);
         let mut names = Vec::new();
         for (handle, attempt) in session.handles {
             let Some(Attempt { name, lock_delay_ms, .. }) = attempt.attempt else { continue };
             let holds = self.by_name[&name].entry.holding_of(owner(number, handle)).is_some();
-            let mut needs_delay = holds && has_expired && lock_delay_ms > 0;
+            let mut needs_delay = holds && ending == Ending::Expired && lock_delay_ms > 0;
             mutate!(self, NoLockDelay => needs_delay = false);
             if needs_delay {
                 self.delay(&name, lock_delay_ms);

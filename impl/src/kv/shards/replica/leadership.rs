@@ -11,7 +11,7 @@ use crate::kv::shards::{
     Actions, Allowance, Answer, AttemptId, Branch, Command, Leader, LeaderConfig, Message, Operation, Origin, Output,
     Shard, ShardId,
 };
-use crate::kv::watches::Watches;
+use crate::kv::watches::{Detail, Watches};
 use crate::kv::{CHECKED_ITEMS, Call, Outcome, Request, Store, WatchRequest};
 use crate::replicated::{self, Response, Service};
 use proofmark_core::NodeId;
@@ -209,13 +209,13 @@ impl Leadership {
         self.queued.push(replicated::Operation { id, command });
     }
 
-    fn watch(&mut self, origin: Origin, watch: &WatchRequest, with_previous: bool, store: &Store, step: &mut Step) {
+    fn watch(&mut self, origin: Origin, watch: &WatchRequest, detail: Detail, store: &Store, step: &mut Step) {
         if self.watches.is_full() {
             return send_answer(origin, Answer::Busy, step);
         }
         self.last_id += 1;
         self.watchers.insert(self.last_id, origin);
-        if let Some(outcome) = self.watches.start(self.last_id, watch.clone(), with_previous, step.now, store) {
+        if let Some(outcome) = self.watches.start(self.last_id, watch.clone(), detail, step.now, store) {
             answer_watch(&mut self.watchers, self.last_id, outcome, step);
         }
     }
@@ -236,8 +236,8 @@ impl Replica {
         let Some(leadership) = &mut self.leadership else { return };
         let store = self.server.machine().store();
         match &*call.request {
-            Request::Watch(watch) => leadership.watch(origin, watch, false, store, step),
-            Request::WatchWithPrevious(watch) => leadership.watch(origin, watch, true, store, step),
+            Request::Watch(watch) => leadership.watch(origin, watch, Detail::Events, store, step),
+            Request::WatchWithPrevious(watch) => leadership.watch(origin, watch, Detail::WithPrevious, store, step),
             _ => self.with_leader(step, |leader, shard, actions| leader.request(shard, origin, call, actions)),
         }
         self.end_step(step);

@@ -151,7 +151,7 @@ impl Round {
                 Ok(response) => Completion::Answered(self.started.elapsed(), Ok(response)),
                 Err(ClientError::Rejected(rejection)) => Completion::Answered(self.started.elapsed(), Err(rejection)),
                 Err(ClientError::Unknown(_)) => Completion::Pending,
-                Err(ClientError::Refused(Refusal::Invalid(_))) => Completion::Invalid,
+                Err(ClientError::Refused(Refusal::Invalid(_)) | ClientError::TooLarge(_)) => Completion::Invalid,
                 Err(_) => Completion::Failed,
             };
             self.recording.borrow_mut().operations[index].completion = completion;
