@@ -25,9 +25,7 @@ async fn a_large_snapshot_waits_for_space_and_becomes_the_checkpoint(protocol: P
     disk.set_capacity(u64::MAX);
 
     wait_until(async || late.status().await.is_ok_and(|status| status.revision == 201)).await;
-    for node in cluster.nodes.values_mut() {
-        node.stop().await;
-    }
+    cluster.stop_all().await;
     assert!(sizes().any(|(is_checkpoint, size)| is_checkpoint && size > 600_000));
     // Without a quorum, it has only what its disk has.
     cluster.node(1).resume();

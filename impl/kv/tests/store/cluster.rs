@@ -1,8 +1,12 @@
 //! Nodes on threads of the test, with simulated disks.
 
+use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive;
-use proofmark_impl::kv::{self, Client, ClientOptions, Protocol, ServeError, ServeOptions};
+use proofmark_impl::kv::{
+    self, Client, ClientOptions, Protocol, PutRequest, RequestOp, ServeError, ServeOptions, TxnRequest,
+};
+use proofmark_impl::replicated::Bytes;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_test_support::{reserve_address, reserve_ports};
 use std::collections::BTreeMap;
@@ -39,6 +43,18 @@ impl Cluster {
         Self { nodes: (1..=size).map(node).collect(), client: Client::new(peers.values(), patient()) }
     }
 
+    /// Starts one node of Raft.
+    pub(crate) fn single() -> Self {
+        Self::start(Protocol::Raft, 1, |_| {})
+    }
+
+    /// Starts nodes with the usual settings, and waits for their leader.
+    pub(crate) async fn ready(protocol: Protocol, size: u16) -> Self {
+        let cluster = Self::start(protocol, size, |_| {});
+        cluster.leader().await;
+        cluster
+    }
+
     /// Starts one node, with a client for large values.
     pub(crate) fn for_large_values(protocol: Protocol) -> Self {
         let mut cluster = Self::start(protocol, 1, |_| {});
@@ -50,16 +66,25 @@ impl Cluster {
         self.nodes.get_mut(&id).unwrap()
     }
 
+    /// Returns a shell whose endpoint is node 1.
+    pub(crate) fn shell(&self) -> Shell {
+        Shell::new(&[self.nodes[&1].address().to_owned()])
+    }
+
+    pub(crate) async fn stop_all(&mut self) {
+        for node in self.nodes.values_mut() {
+            node.stop().await;
+        }
+    }
+
     /// Returns the leader, once it has heard from all members.
     pub(crate) async fn leader(&self) -> u16 {
-        wait_for(async || {
+        let leader = async || {
             let view = self.client.member_list().await.unwrap();
-            view.log
-                .leader
-                .filter(|_| view.members.values().filter(|member| member.has_started).count() >= self.nodes.len())
-        })
-        .await
-        .0
+            let started = view.members.values().filter(|member| member.has_started).count();
+            view.log.leader.filter(|_| started >= self.nodes.len())
+        };
+        wait_for(leader).await.0
     }
 }
 
@@ -108,6 +133,18 @@ impl Node {
     /// Waits until the node stops by itself, and returns the reason.
     pub(crate) async fn failure(&mut self) -> String {
         in_time(&mut self.ended).await.unwrap().unwrap_err().to_string()
+    }
+}
+
+pub(crate) fn put(key: impl Into<Bytes>, value: impl Into<Bytes>) -> RequestOp {
+    RequestOp::Put(PutRequest { key: key.into(), value: value.into(), lease: 0 })
+}
+
+/// Sets this number of keys with the prefix `key/`, many in each transaction.
+pub(crate) async fn fill(client: &Client, keys: usize) {
+    let puts: Vec<_> = (0..keys).map(|key| put(format!("key/{key:06}"), key.to_string())).collect();
+    for success in puts.chunks(128).map(<[_]>::to_vec) {
+        client.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
     }
 }
 

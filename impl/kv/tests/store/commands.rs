@@ -1,7 +1,7 @@
 //! The command line.
 
-use crate::cluster::{Cluster, address, assert_has, ports, wait_until};
-use crate::process::{Shell, send, suggested};
+use crate::cluster::{Cluster, assert_has, ports, wait_until};
+use crate::process::{Shell, kill_all, send, suggested};
 use proofmark_impl::kv::Protocol;
 use rustix::process::Signal;
 
@@ -20,13 +20,11 @@ async fn a_local_cluster_survives_the_kill_of_each_node(protocol: Protocol) {
         assert_has(&shell.run("kv status", 1).await, "not all members are healthy");
         restarted
             .push(shell.start(suggested(&cluster.prints(&format!("serve --id {node}")).await).lines().next().unwrap()));
-        wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+        shell.healthy().await;
     }
     assert_eq!((restarted.len(), cluster.exit().await), (3, Some(4)));
     assert_has(&shell.run(&serve, 74).await, "choose another --port");
-    for node in &mut restarted {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut restarted).await;
     assert_has(&shell.run(&serve.replace("cluster 3", "cluster 2"), 2).await, "has the data of `serve --cluster 3");
     cluster = shell.start(&serve);
     assert_eq!(shell.kv("get greeting").await, "3\n");
@@ -38,7 +36,7 @@ async fn a_local_cluster_survives_the_kill_of_each_node(protocol: Protocol) {
 with_each_protocol!(commands_print_results_and_exit_with_their_codes);
 async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
     let cluster = Cluster::start(protocol, 1, |_| {});
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let shell = cluster.shell();
     cluster.client.put("bytes", &b"\xff\x1b[2J\n"[..]).await.unwrap();
     let watch = shell.start("kv watch a --rev 1");
     let json =
@@ -77,7 +75,7 @@ async fn commands_print_results_and_exit_with_their_codes(protocol: Protocol) {
 with_each_protocol!(large_ranges_and_snapshots_come_in_parts);
 async fn large_ranges_and_snapshots_come_in_parts(protocol: Protocol) {
     let cluster = Cluster::for_large_values(protocol);
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let shell = cluster.shell();
     for key in 0..6 {
         cluster.client.put(key.to_string(), vec![b'x'; 1 << 20]).await.unwrap();
     }
@@ -89,8 +87,7 @@ async fn large_ranges_and_snapshots_come_in_parts(protocol: Protocol) {
 
 with_each_protocol!(wrong_settings_are_refused_before_any_file_is_written);
 async fn wrong_settings_are_refused_before_any_file_is_written(protocol: Protocol) {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     for (arguments, cause) in [
         ("--id 2 --peers 1=@", "must include this node"),
         ("--id 1 --peers 1=@,2=@", "the same address"),
@@ -104,13 +101,12 @@ async fn wrong_settings_are_refused_before_any_file_is_written(protocol: Protoco
     ] {
         assert_has(&shell.run(&format!("serve --protocol {protocol} {}", arguments.replace('@', &at)), 2).await, cause);
     }
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert!(!shell.path("proofmark-data").exists());
 }
 
 #[tokio::test]
 async fn misleading_durations_and_sizes_are_refused_by_every_command() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let serve = format!("serve --id 1 --peers 1={at}");
     for (line, cause) in [
         ("kv put a b --ttl 5M", "would mean months; write 5m for minutes"),
@@ -132,13 +128,12 @@ async fn misleading_durations_and_sizes_are_refused_by_every_command() {
     ] {
         assert_has(&shell.run(&line.replace('@', &serve), 2).await, cause);
     }
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert!(!shell.path("proofmark-data").exists());
 }
 
 #[tokio::test]
 async fn small_sizes_with_a_unit_reach_the_nodes_of_a_local_cluster() {
-    let port = ports();
-    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
+    let (shell, port) = Shell::with_ports();
     let cluster = shell.start(&format!("serve --cluster 1 --port {port} --quota 2kB --history 0 --probe-period 0"));
     cluster.prints("Ctrl-C").await;
     shell.kv("put a 1").await;

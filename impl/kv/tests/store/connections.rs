@@ -162,10 +162,11 @@ async fn silent_peers_make_room_for_a_member_and_time_out() {
 #[tokio::test]
 async fn a_node_refuses_to_start_without_descriptors_for_its_log() {
     let shell = Shell::new(&[]);
-    let mut node = shell.start_after("ulimit -n 32", &format!("serve --id 1 --peers 1={}", address()));
-    assert_eq!(node.exit().await, Some(2));
-    assert_has(&node.output(), "the limit of 32 open files");
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert_has(
+        &shell.start_after("ulimit -n 32", &format!("serve --id 1 --peers 1={}", address())).finish(2).await,
+        "the limit of 32 open files",
+    );
+    assert!(!shell.path("proofmark-data").exists());
 }
 
 /// Returns a client that stays active, as one with a watch does, until the result is dropped.
@@ -199,7 +200,7 @@ async fn operators_and_members_get_in_when_active_clients_fill_all_nodes() {
     for command in ["move-leader 2", &add, "member remove 4", "move-leader 3"] {
         shell.kv(command).await;
     }
-    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+    shell.healthy().await;
     let cause = "the node is busy: it has 1 clients, which is its limit, and none is idle";
     wait_until(async || {
         // After a stall, an active client may have counted as idle and lost its place.
@@ -215,8 +216,8 @@ async fn operators_and_members_get_in_when_active_clients_fill_all_nodes() {
 async fn only_an_administrator_gets_the_room_for_operators() {
     let authority = Authority::new();
     let rights = [("ops".to_owned(), Right::Administer), ("app".to_owned(), Right::Write("".into()))];
-    let cluster = Cluster::start(Protocol::Raft, 1, |node| {
-        (node.network.tls, node.roles) = (Some(tls(&authority.issue("node-1"))), Some(Roles::new(rights.clone())));
+    let cluster = authority.cluster(Protocol::Raft, 1, |node| {
+        node.roles = Some(Roles::new(rights.clone()));
         node.network.max_clients = 0;
     });
     let open = async |name| {

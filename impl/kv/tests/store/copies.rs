@@ -15,25 +15,25 @@ fn run_script(shell: &Shell, script: &str) {
 
 #[tokio::test]
 async fn a_copy_starts_only_after_a_statement_that_holds_once() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let serve = |directory| format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir {directory}");
     let mut node = shell.start(&serve("data"));
     shell.kv("put colour green").await;
     node.stop(Signal::KILL).await;
 
     run_script(&shell, "cp -a data copy");
-    let before = changes(&shell.directory.path().join("copy"));
+    let before = changes(&shell.path("copy"));
     let refusal = shell.run(&serve("copy"), 2).await;
     assert!(refusal.contains("node-1 is a copy") && refusal.contains("with --copy-is-current"), "{refusal}");
     assert_has(&shell.run("kv snapshot save saved --from copy/node-1", 0).await, "warning: copy/node-1 is a copy");
     for current in ["original --from data/node-1", "stated --from copy/node-1 --copy-is-current"] {
         assert!(!shell.kv(&format!("snapshot save {current}")).await.contains("warning"));
     }
-    let mut in_environment = shell.start_after("export PROOFMARK_COPY_IS_CURRENT=true", &serve("copy"));
-    assert_eq!(in_environment.exit().await, Some(2));
-    assert_has(&in_environment.output(), "--copy-is-current once on the command line");
-    assert_eq!(changes(&shell.directory.path().join("copy")), before);
+    assert_has(
+        &shell.start_after("export PROOFMARK_COPY_IS_CURRENT=true", &serve("copy")).finish(2).await,
+        "--copy-is-current once on the command line",
+    );
+    assert_eq!(changes(&shell.path("copy")), before);
 
     let state = |directory| format!("{} --copy-is-current", serve(directory));
     assert_has(&shell.run(&state("missing"), 2).await, "has no data");
@@ -58,8 +58,7 @@ async fn a_copy_starts_only_after_a_statement_that_holds_once() {
 
 #[tokio::test]
 async fn a_copy_makes_a_salvaged_shard_complete_only_after_the_statement() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let mut node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --shards 1"));
     shell.kv("put colour green").await;
     node.stop(Signal::KILL).await;
@@ -77,7 +76,7 @@ async fn a_directory_that_does_not_fit_the_settings_stays_as_it_is() {
     shell.kv("put colour green").await;
     node.stop(Signal::KILL).await;
 
-    let before = changes(&shell.directory.path().join("data/node-1"));
+    let before = changes(&shell.path("data/node-1"));
     let listen = format!("--listen {}", taken.local_addr().unwrap());
     for (flags, code) in [("--protocol paxos", 2), ("--shards 4", 2), ("--join 0000002a", 2), (&listen, 74)] {
         shell.run(&format!("{serve} {flags}"), code).await;
@@ -85,25 +84,22 @@ async fn a_directory_that_does_not_fit_the_settings_stays_as_it_is() {
     run_script(&shell, "mv data/node-1 data/node-2");
     assert_has(&shell.run(&format!("serve --id 2 --peers 2={at} --data-dir data"), 2).await, "has the data of node 1");
     run_script(&shell, "mv data/node-2 data/node-1");
-    assert_eq!(changes(&shell.directory.path().join("data/node-1")), before);
+    assert_eq!(changes(&shell.path("data/node-1")), before);
 }
 
 #[tokio::test]
 async fn a_node_acknowledges_no_write_after_its_segment_was_deleted() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let mut node = shell.start(&format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data"));
     shell.kv("put colour green").await;
     run_script(&shell, "rm data/node-1/[0-9]*.wal");
     assert_ne!(shell.start("kv put colour blue --timeout 1s").exit().await, Some(0));
-    assert_eq!(node.exit().await, Some(74));
-    assert_has(&node.output(), "was deleted or replaced");
+    assert_has(&node.finish(74).await, "was deleted or replaced");
 }
 
 #[tokio::test]
 async fn no_statement_starts_a_log_that_has_lost_data() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir data");
     for after_stop in ["cp -a data backup", "cp backup/node-1/[0-9]*.wal data/node-1"] {
         let mut node = shell.start(&serve);
@@ -112,12 +108,12 @@ async fn no_statement_starts_a_log_that_has_lost_data() {
         run_script(&shell, after_stop);
     }
 
-    let before = changes(&shell.directory.path().join("data"));
+    let before = changes(&shell.path("data"));
     for command in [serve.clone(), format!("{serve} --copy-is-current")] {
         assert_has(&shell.run(&command, 2).await, "its log lacks data that it had earlier");
     }
     assert_has(&shell.run("kv snapshot save saved --from data/node-1", 0).await, "warning: data/node-1 is outdated");
-    assert_eq!(changes(&shell.directory.path().join("data")), before);
+    assert_eq!(changes(&shell.path("data")), before);
 }
 
 #[tokio::test]
@@ -137,8 +133,7 @@ async fn one_statement_covers_all_nodes_of_a_trial() {
 /// Never change the sample to make this test pass.
 #[tokio::test]
 async fn a_stored_directory_keeps_its_origin_and_its_witness() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/store/marked/outdated-node.tgz");
     run_script(&shell, &format!("mkdir proofmark-data; tar -xzf '{sample}' -C proofmark-data"));
     let serve = format!("serve --id 2 --peers 2={at}");
@@ -151,8 +146,7 @@ async fn a_stored_directory_keeps_its_origin_and_its_witness() {
 /// Returns a stopped cluster in which only nodes 1 and 2 have the colour blue, and an earlier image of node 2's disk.
 /// Node 3 has seen nothing of node 2 that the image lacks.
 async fn cluster_with_old_image(protocol: Protocol) -> (Cluster, SimulatedDisk) {
-    let mut cluster = Cluster::start(protocol, 3, |_| {});
-    cluster.leader().await;
+    let mut cluster = Cluster::ready(protocol, 3).await;
     cluster.client.put("colour", "green").await.unwrap();
     cluster.node(3).stop().await;
     let image = cluster.node(2).disk.after_power_loss();

@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 
 /// Starts two clusters of one node, and returns them with their addresses when both answer.
 async fn two_clusters() -> ([Cluster; 2], [String; 2]) {
-    let clusters = [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |_| {}));
+    let clusters = [(); 2].map(|()| Cluster::single());
     for cluster in &clusters {
         cluster.leader().await;
     }
@@ -30,7 +30,7 @@ async fn each_command_refuses_the_endpoints_of_two_clusters() {
             let refusal = shell.run(&line.replacen(' ', " --timeout 40s ", 1), 2).await;
             assert_has(&refusal, "give a client the endpoints of only one cluster");
         }
-        assert!(!shell.directory.path().join("ran").exists());
+        assert!(!shell.path("ran").exists());
     }
     for cluster in &clusters {
         assert_eq!(cluster.client.get("key").await, Ok(None));
@@ -85,7 +85,7 @@ async fn await_incarnation(address: &str) {
 
 #[tokio::test]
 async fn another_name_of_a_node_and_endpoints_that_are_down_or_silent_are_no_conflict() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let cluster = Cluster::single();
     let at = cluster.nodes[&1].address();
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let endpoints =

@@ -1,7 +1,6 @@
 //! The examples of fences that are no Rust programs.
 
 use crate::cluster::{Cluster, assert_has, wait_until};
-use proofmark_impl::kv::Protocol;
 use proofmark_test_support::{Postgres, report_missing};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -20,7 +19,7 @@ async fn the_last_step_of_the_guide_works_as_written() {
         return report_missing("setsid or pkill");
     }
     let guide = fs::read_to_string(example("../../../models/src/locks/service/TUTORIAL.md")).unwrap();
-    let (cluster, programs) = (Cluster::start(Protocol::Raft, 1, |_| {}), TempDir::new().unwrap());
+    let (cluster, programs) = (Cluster::single(), TempDir::new().unwrap());
     cluster.leader().await;
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_proofmark-kv"), programs.path().join("proofmark-kv")).unwrap();
     for name in ["unsafe.sh", "safe.sh"] {

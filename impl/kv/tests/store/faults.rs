@@ -59,8 +59,7 @@ async fn a_checkpoint_that_did_not_fit_is_tried_again(protocol: Protocol) {
 
 with_each_protocol!(a_failed_sync_stops_the_node_and_is_not_acknowledged);
 async fn a_failed_sync_stops_the_node_and_is_not_acknowledged(protocol: Protocol) {
-    let mut cluster = Cluster::start(protocol, 1, |_| {});
-    cluster.leader().await;
+    let mut cluster = Cluster::ready(protocol, 1).await;
     cluster.client.put("a", "1").await.unwrap();
     let (client, node) = (cluster.client.clone(), cluster.node(1));
     // The write succeeds, and the sync after it fails.
@@ -75,8 +74,7 @@ async fn a_failed_sync_stops_the_node_and_is_not_acknowledged(protocol: Protocol
 
 with_each_protocol!(a_node_refuses_an_empty_or_foreign_directory);
 async fn a_node_refuses_an_empty_or_foreign_directory(protocol: Protocol) {
-    let mut cluster = Cluster::start(protocol, 3, |_| {});
-    cluster.leader().await;
+    let mut cluster = Cluster::ready(protocol, 3).await;
     cluster.node(1).stop().await;
     cluster.leader().await;
     let options = cluster.node(1).options.clone();
@@ -86,8 +84,7 @@ async fn a_node_refuses_an_empty_or_foreign_directory(protocol: Protocol) {
 
 with_each_protocol!(a_removal_never_costs_the_quorum_and_stale_reads_need_none);
 async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none(protocol: Protocol) {
-    let mut cluster = Cluster::start(protocol, 3, |_| {});
-    cluster.leader().await;
+    let mut cluster = Cluster::ready(protocol, 3).await;
     cluster.client.put("a", "1").await.unwrap();
     cluster.node(1).stop().await;
     assert_has(&cluster.client.member_remove(NodeId(2)).await.unwrap_err(), "which is no quorum");
@@ -106,8 +103,7 @@ async fn a_removal_never_costs_the_quorum_and_stale_reads_need_none(protocol: Pr
 
 with_each_protocol!(members_that_never_started_cannot_replace_the_last_voter);
 async fn members_that_never_started_cannot_replace_the_last_voter(protocol: Protocol) {
-    let cluster = Cluster::start(protocol, 1, |_| {});
-    cluster.leader().await;
+    let cluster = Cluster::ready(protocol, 1).await;
     let silent = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     for (id, listener, is_learner) in [(2, &silent[0], true), (3, &silent[1], false)] {
         cluster.client.member_add(NodeId(id), listener.local_addr().unwrap().to_string(), is_learner).await.unwrap();
@@ -136,9 +132,7 @@ async fn checkpoints_bound_the_log_and_a_late_node_gets_a_snapshot(protocol: Pro
         statuses[&NodeId(1)].as_ref().is_ok_and(|status| status.revision == 201)
     })
     .await;
-    for node in cluster.nodes.values_mut() {
-        node.stop().await;
-    }
+    cluster.stop_all().await;
     cluster.nodes.values_mut().for_each(Node::resume);
     assert_eq!(cluster.client.get("a").await.unwrap().unwrap().value, vec![199; 10_000]);
 }

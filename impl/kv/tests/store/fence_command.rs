@@ -13,7 +13,7 @@ use tokio::process::Command;
 /// Starts a script inside the fence, and waits until it prints `inside`. `fence` leads a process group.
 async fn enter(shell: &Shell, script: &str) -> Process {
     let mut fence = Shell::with_default_signals();
-    fence.args(["fence", "f", "--create", "--sequencer", "1", "--", "bash", "-c", script]).process_group(0);
+    fence.args(RUN_BASH).arg(script).process_group(0);
     let process = shell.start_with(fence, "");
     process.prints("inside").await;
     process
@@ -27,7 +27,7 @@ async fn wait_for_setup(fence: &Process) {
 
 /// Checks that the next holder's command runs only after [`WRITE`] has ended.
 async fn assert_next_holder_waits(shell: &Shell) {
-    let path = |name| shell.directory.path().join(name);
+    let path = |name| shell.path(name);
     let mut next = shell.start("fence f --sequencer 2 -- sh -c 'echo second >> order'");
     tokio::time::sleep(Duration::from_millis(300)).await;
     let is_closed = matches!(File::open(path("f")).unwrap().try_lock(), Err(TryLockError::WouldBlock));
@@ -65,17 +65,7 @@ async fn the_fence_stays_closed_when_the_parent_is_killed_without_proc() {
         return proofmark_test_support::skip("hiding /proc needs user namespaces");
     }
     let (shell, mut fence) = (Shell::new(&[]), crate::lock_command::descendants::without_proc());
-    fence.args([
-        "fence",
-        "f",
-        "--create",
-        "--sequencer",
-        "1",
-        "--",
-        "bash",
-        "-c",
-        &format!("{TRAP}; {CLOSE}; {WRITE}"),
-    ]);
+    fence.args(RUN_BASH).arg(format!("{TRAP}; {CLOSE}; {WRITE}"));
     let mut first = shell.start_with(fence, "");
     first.prints("inside").await;
     wait_for_setup(&first).await;
@@ -112,7 +102,7 @@ async fn each_signal_reaches_the_command_once() {
     let script = "for s in HUP INT QUIT USR1 TERM; do trap \"echo $s >> got\" $s; done; mkfifo idle; echo inside; \
                   while [ -e f ] && [ ! -e go ]; do read -t 0.05 <> idle; done; exit 7";
     let (mut fence, mut expected) = (enter(&shell, script).await, String::new());
-    let got = || fs::read_to_string(shell.directory.path().join("got")).unwrap_or_default();
+    let got = || fs::read_to_string(shell.path("got")).unwrap_or_default();
     let group = Pid::from_raw(fence.id()).unwrap();
     for (signal, name) in [(Signal::HUP, "HUP"), (Signal::INT, "INT"), (Signal::QUIT, "QUIT"), (Signal::TERM, "TERM")] {
         send(fence.id(), signal);
@@ -130,7 +120,7 @@ async fn each_signal_reaches_the_command_once() {
         wait_until(async || got().len() >= expected.len()).await;
         assert_eq!(got(), expected);
     }
-    fs::write(shell.directory.path().join("go"), "").unwrap();
+    fs::write(shell.path("go"), "").unwrap();
     assert_eq!((fence.exit().await, got()), (Some(7), expected));
 }
 
@@ -154,7 +144,7 @@ async fn fence_ends_by_the_signal_that_has_ended_its_command() {
 #[tokio::test]
 async fn a_script_needs_no_interpreter_line() {
     let shell = Shell::new(&[]);
-    let script = shell.directory.path().join("script");
+    let script = shell.path("script");
     // A descriptor of this process could live on in another test's child, and make the script busy.
     Command::new("sh").args(["-c", r#"echo 'echo "$1"; exit 5' > "$0""#]).arg(&script).status().await.unwrap();
     fs::set_permissions(script, fs::Permissions::from_mode(0o755)).unwrap();
@@ -164,8 +154,7 @@ async fn a_script_needs_no_interpreter_line() {
 /// Starts a cluster, and returns it with the start of a `lock` command that names it. The tests' environment has
 /// another address, so `fence` must learn this one from `lock`.
 async fn start_cluster() -> (Cluster, String) {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
-    cluster.leader().await;
+    let cluster = Cluster::ready(Protocol::Raft, 1).await;
     let lock = format!("lock --timeout 40s --endpoints {}", cluster.nodes[&1].address());
     (cluster, lock)
 }
@@ -173,7 +162,7 @@ async fn start_cluster() -> (Cluster, String) {
 #[tokio::test]
 async fn only_the_current_holder_creates_a_missing_fence() {
     let ((_cluster, lock), shell) = (start_cluster().await, Shell::new(&[address()]));
-    let path = |name| shell.directory.path().join(name);
+    let path = |name| shell.path(name);
     // The environment of the first holder stands for a job that was frozen.
     let variables = shell.run(&format!("{lock} a -- env"), 0).await;
     let former_holder = async || {
@@ -202,7 +191,7 @@ async fn only_the_current_holder_creates_a_missing_fence() {
 async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     let (((_first, first), (_second, second)), shell) =
         (tokio::join!(start_cluster(), start_cluster()), Shell::new(&[address()]));
-    let (fence, file) = (format!("-- '{PROGRAM}' fence f -- true"), shell.directory.path().join("f"));
+    let (fence, file) = (format!("-- '{PROGRAM}' fence f -- true"), shell.path("f"));
     shell.run(&format!("{first} a {fence}"), 0).await;
     let before = fs::read(&file).unwrap();
     // The first of these has the sequencer that the fence has admitted.
@@ -222,7 +211,7 @@ async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
     shell.run(&format!("{first} a {fence}"), 0).await;
 
     // The owner follows the file.
-    fs::rename(file, shell.directory.path().join("renamed")).unwrap();
+    fs::rename(file, shell.path("renamed")).unwrap();
     let renamed = format!("-- '{PROGRAM}' fence renamed -- true");
     assert_has(&shell.run(&format!("{first} b {renamed}"), 77).await, "renamed is the fence of lock \"a\"");
     shell.run(&format!("{first} a {renamed}"), 0).await;
@@ -231,6 +220,7 @@ async fn a_fence_refuses_a_second_lock_or_cluster_until_it_is_deleted() {
 
 /// Writes when the test lets it. It also ends if the test's directory is removed.
 const WRITE: &str = "echo inside; while [ -e f ] && [ ! -e go ]; do sleep 0.05; done; echo first >> order";
+const RUN_BASH: [&str; 8] = ["fence", "f", "--create", "--sequencer", "1", "--", "bash", "-c"];
 const TRAP: &str = "trap 'echo signalled' USR1";
 /// Closes the inherited descriptors, as `ssh` does.
 const CLOSE: &str = r#"for n in {3..64}; do eval "exec $n>&-"; done"#;

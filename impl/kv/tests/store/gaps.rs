@@ -140,12 +140,8 @@ fn a_salvaged_snapshot_ends_at_the_first_gap() {
     }
     let identity = Identity { node: ID, protocol: Protocol::Paxos.to_string(), ..Identity::default() };
     Storage::create(directory.path(), wal::Options::default(), &identity, &leader.without(3)).unwrap();
-    assert_eq!(
-        Backup::read(&salvage(&[directory.path().into()], proofmark_impl::kv::Copies::MayBeOld).unwrap().file)
-            .unwrap()
-            .keys(),
-        1
-    );
+    let saved = salvage(&[directory.path().into()], Copies::MayBeOld).unwrap();
+    assert_eq!(Backup::read(&saved.file).unwrap().keys(), 1);
 }
 
 const ID: NodeId = NodeId(1);

@@ -21,7 +21,7 @@ async fn start(shell: &Shell, flags: &str) -> (Process, String) {
     (node, http)
 }
 
-fn post(path: &str, headers: &str, body: &impl ToString) -> String {
+pub(crate) fn post(path: &str, headers: &str, body: &impl ToString) -> String {
     let body = body.to_string();
     format!("POST /v3/{path} HTTP/1.1\r\n{headers}Connection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len())
 }
@@ -49,7 +49,7 @@ async fn read_until(stream: &mut Box<dyn Stream>, end: &str) -> String {
 }
 
 /// Returns the answer to a request, which is empty if the connection fails.
-async fn exchange(address: &str, tls: Option<&Tls>, request: &str) -> String {
+pub(crate) async fn exchange(address: &str, tls: Option<&Tls>, request: &str) -> String {
     let Ok(mut stream) = open(address, tls, request).await else { return String::new() };
     read_until(&mut stream, "\0").await
 }
@@ -120,7 +120,7 @@ async fn heads_bodies_and_connections_are_limited() {
 #[tokio::test]
 async fn certificates_and_roles_apply_and_are_reloaded() {
     let (authority, next, shell) = (Authority::new(), Authority::new(), Shell::new(&[]));
-    let write_roles = |text| std::fs::write(shell.directory.path().join("roles"), text).unwrap();
+    let write_roles = |text| std::fs::write(shell.path("roles"), text).unwrap();
     write_roles("app read,write a/\napp write w/\n");
     let (node, http) =
         start(&shell, &format!("--roles roles {}", save(&shell, "node", &authority.issue("node-1")))).await;
@@ -162,7 +162,7 @@ async fn certificates_and_roles_apply_and_are_reloaded() {
 #[tokio::test]
 async fn a_denied_lock_leaves_nothing_and_a_role_revokes_the_leases_of_its_keys() {
     let (authority, shell) = (Authority::new(), Shell::new(&[]));
-    let write_roles = |text| std::fs::write(shell.directory.path().join("roles"), text).unwrap();
+    let write_roles = |text| std::fs::write(shell.path("roles"), text).unwrap();
     write_roles("app read,write a/\napp write w/\napp read r/\nops administer\n");
     let (node, http) =
         start(&shell, &format!("--roles roles {}", save(&shell, "node", &authority.issue("node-1")))).await;

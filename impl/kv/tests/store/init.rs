@@ -19,10 +19,8 @@ pub(crate) fn changes(path: &Path) -> BTreeMap<PathBuf, SystemTime> {
 
 #[tokio::test]
 async fn a_node_runs_only_in_a_prepared_directory_which_is_prepared_only_once() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
-    let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
-    let (data, volume) = (shell.directory.path().join("proofmark-data"), shell.directory.path().join("volume"));
+    let (shell, serve) = Shell::with_node();
+    let (data, volume) = (shell.path("proofmark-data"), shell.path("volume"));
     fs::create_dir(&volume).unwrap();
     let unmounted = changes(&volume);
     for flags in ["", "--data-dir volume", "--data-dir volume --join 0000002a"] {
@@ -57,9 +55,10 @@ async fn a_lone_founder_that_is_prepared_again_stops_when_a_later_member_connect
     founder.prints("node 2 is now a voter").await;
     founder.stop(Signal::KILL).await;
 
-    let mut twin = shell.start(&format!("{serve} --data-dir unmounted"));
-    assert_eq!(twin.exit().await, Some(2));
-    assert_has(&twin.output(), "is not the directory with which node 2 knows node 1");
+    assert_has(
+        &shell.start(&format!("{serve} --data-dir unmounted")).finish(2).await,
+        "is not the directory with which node 2 knows node 1",
+    );
     let _founder = shell.start(&serve);
     shell.kv("put colour green").await;
 }
@@ -77,7 +76,7 @@ async fn a_peer_keeps_a_node_from_being_prepared_again_before_the_first_commit()
 
     let refusal = shell.run(&format!("{} --init --data-dir again", serve(2)), 2).await;
     assert_has(&refusal, "node 1 knows node 2 with another data directory");
-    assert!(!shell.directory.path().join("again").exists());
+    assert!(!shell.path("again").exists());
     shell.run(&format!("{} --init", serve(3)), 0).await;
 }
 
@@ -116,7 +115,7 @@ async fn each_trial_has_its_own_cluster_and_founds_no_node_twice() {
     let other = shell.run(&format!("{serve} --data-dir other --init"), 0).await;
     assert!(other.contains("prepared the NEW cluster") && !other.contains(&first.to_string()), "{other}");
 
-    let data = shell.directory.path().join("proofmark-data");
+    let data = shell.path("proofmark-data");
     assert_has(&shell.run(&format!("{serve} --init"), 2).await, "already has data");
     for id in [2, 1] {
         fs::remove_dir_all(data.join(format!("node-{id}"))).unwrap();
@@ -142,7 +141,7 @@ async fn each_address_beyond_loopback_needs_tls_or_its_own_flag() {
         for line in [&serve, &format!("{serve} --init")] {
             assert!(shell.run(line, 2).await.ends_with(&format!(" {suggestion}\n")), "{line}");
         }
-        assert!(!shell.directory.path().join(format!("data-{index}")).exists());
+        assert!(!shell.path(format!("data-{index}")).exists());
         shell.run(&format!("{serve} --init {remedy}"), 0).await;
     }
     shell.run("serve --id 1 --peers 1=localhost:7001 --init", 0).await;
@@ -154,7 +153,7 @@ async fn a_node_that_has_had_tls_needs_it_on_loopback_too_until_it_is_turned_off
     let shell = Shell::new(std::slice::from_ref(&at));
     let tls = save(&shell, "node", &authority.issue("node-1"));
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
-    let data = shell.directory.path().join("proofmark-data");
+    let data = shell.path("proofmark-data");
     let assert_refused = async || {
         let before = changes(&data);
         assert_has(&shell.run(&serve, 2).await, "turn TLS off with --insecure");
@@ -174,8 +173,7 @@ async fn a_node_that_has_had_tls_needs_it_on_loopback_too_until_it_is_turned_off
 #[tokio::test]
 async fn a_restore_needs_the_tls_of_its_snapshot() {
     for shards in ["", "--shards 2"] {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
+        let (shell, at) = Shell::with_address();
         let tls = save(&shell, "node", &Authority::new().issue("node-1"));
         let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {shards}");
         let mut node = shell.start(&format!("{serve} {tls}"));
@@ -186,7 +184,7 @@ async fn a_restore_needs_the_tls_of_its_snapshot() {
         for file in ["saved", "salvaged"] {
             let restore = format!("{serve} --init --restore {file}");
             assert_has(&shell.run(&format!("{restore} --data-dir new"), 2).await, "is of a cluster with TLS");
-            assert!(!shell.directory.path().join("new").exists());
+            assert!(!shell.path("new").exists());
             shell.run(&format!("{restore} --data-dir open-{file} --insecure"), 0).await;
             shell.run(&format!("{restore} --data-dir of-{file} {tls}"), 0).await;
         }

@@ -63,9 +63,8 @@ impl Service {
 }
 
 async fn start() -> (Cluster, Shell) {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
-    cluster.leader().await;
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let cluster = Cluster::ready(Protocol::Raft, 1).await;
+    let shell = cluster.shell();
     (cluster, shell)
 }
 
@@ -89,7 +88,7 @@ pub(crate) async fn wait_for_state(process: &str, states: &str) {
 #[tokio::test]
 async fn commands_get_their_arguments_and_exit_with_their_codes() {
     let (_cluster, shell) = start().await;
-    fs::write(shell.directory.path().join("notes"), "my notes").unwrap();
+    fs::write(shell.path("notes"), "my notes").unwrap();
     let long = format!("lock {} -- true", "a".repeat(257));
     let nowhere = format!("lock a --endpoints {} --timeout 100ms -- true", address());
     for (line, code, output) in [
@@ -122,7 +121,7 @@ async fn commands_get_their_arguments_and_exit_with_their_codes() {
     ] {
         assert_has(&shell.run(line, code).await, output);
     }
-    assert_eq!(fs::read_to_string(shell.directory.path().join("notes")).unwrap(), "my notes");
+    assert_eq!(fs::read_to_string(shell.path("notes")).unwrap(), "my notes");
 }
 
 #[tokio::test]
@@ -190,7 +189,7 @@ async fn a_command_borrows_the_terminal_and_ctrl_c_ends_the_calling_script() {
     use tokio::io::AsyncWriteExt;
 
     let (cluster, shell) = start().await;
-    let (output, directory) = (shell.directory.path().join("output"), &shell.directory);
+    let (output, directory) = (shell.path("output"), &shell.directory);
     let lock = format!(
         "'{}' lock a --lease 1h --endpoints {}",
         env!("CARGO_BIN_EXE_proofmark-kv"),

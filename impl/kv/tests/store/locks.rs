@@ -7,10 +7,14 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 async fn connect(cluster: &Cluster) -> Client {
+    connect_to(cluster.nodes.values().map(Node::address)).await
+}
+
+pub(crate) async fn connect_to(addresses: impl IntoIterator<Item = &str>) -> Client {
     let mut options = Options::default();
     options.lease = Duration::from_hours(1);
     options.network = patient();
-    Client::connect(cluster.nodes.values().map(Node::address), options).await.unwrap()
+    Client::connect(addresses, options).await.unwrap()
 }
 
 fn with(mode: Mode, wait: Option<Duration>) -> LockOptions {
@@ -48,7 +52,7 @@ async fn waiters_are_served_in_order_and_readers_together(protocol: Protocol) {
 
 #[tokio::test]
 async fn a_request_that_gives_up_leaves_the_queue() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let cluster = Cluster::single();
     let (holder, other) = (connect(&cluster).await, connect(&cluster).await);
     let guard = holder.lock("a").await.unwrap();
     assert_eq!(other.try_lock("a").await.unwrap_err(), Error::Taken);
@@ -67,7 +71,7 @@ async fn a_request_that_gives_up_leaves_the_queue() {
 
 #[tokio::test]
 async fn data_passes_to_watchers_and_later_holders_and_survives_a_restore() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let cluster = Cluster::single();
     let client = connect(&cluster).await;
     let mut watcher = client.watch("leader");
     assert_eq!(watcher.next().await.unwrap().holders, None);

@@ -23,7 +23,7 @@ async fn a_node_returns_freed_memory_before_an_allocation_would() {
     // A large checkpoint frees its buffer. No fixed number of writes ensures one: the node's first checkpoint, which
     // stores the addresses, takes in all writes that come before the next tick. The keys repeat, since the writes
     // during a slow checkpoint would otherwise exceed the quota.
-    let checkpoint = shell.directory.path().join("proofmark-data/node-1/snapshot.wal");
+    let checkpoint = shell.path("proofmark-data/node-1/snapshot.wal");
     let mut key = 0;
     wait_until(async || {
         key = (key + 1) % 70;

@@ -1,7 +1,7 @@
 //! The operators' procedures, on processes under load.
 
 use crate::cluster::{address, assert_has, in_time, patient, wait_until};
-use crate::process::{Process, Shell};
+use crate::process::{Process, Shell, kill_all};
 use proofmark_impl::kv::{Client, KeyRange, Protocol};
 use rustix::process::Signal;
 use std::sync::Arc;
@@ -74,17 +74,13 @@ pub(crate) fn plan(protocol: Protocol) -> ([String; 3], [String; 3]) {
     ([a, b, c], commands)
 }
 
-pub(crate) async fn healthy(shell: &Shell) {
-    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
-}
-
 with_each_protocol!(nodes_restart_one_at_a_time, paxos: deep);
 async fn nodes_restart_one_at_a_time(protocol: Protocol) {
     let (addresses, commands) = plan(protocol);
     let (shell, load) = (Shell::new(&addresses), Load::start(&addresses));
     let mut nodes = commands.each_ref().map(|command| shell.start(command));
     for (index, node) in nodes.iter_mut().enumerate() {
-        healthy(&shell).await;
+        shell.healthy().await;
         shell.kv(&format!("move-leader {}", index + 1)).await;
         load.goes_on().await;
         assert_eq!(node.stop(Signal::TERM).await, Some(0));
@@ -119,11 +115,9 @@ async fn all_members_are_replaced(protocol: Protocol) {
     assert_has(&shell.run("kv status", 1).await, "joining");
     shell.kv("member remove 9").await;
     assert_has(&shell.run(&format!("kv member add 1 {}", old[0]), 3).await, "the ID 1 is taken");
-    for node in &mut nodes[3..] {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut nodes[3..]).await;
     nodes.extend(joins.iter().map(|command| shell.start(command)));
-    healthy(&shell).await;
+    shell.healthy().await;
     load.finish().await;
 }
 
@@ -140,9 +134,7 @@ async fn a_snapshot_is_consistent_and_starts_a_new_cluster(protocol: Protocol) {
     let last = client.member_list().await.unwrap();
     let salvage = format!("kv snapshot save salvaged --from proofmark-data/node-{}", last.log.leader.unwrap());
     shell.run(&salvage, 74).await;
-    for node in &mut nodes {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut nodes).await;
     assert_has(&shell.run(&salvage, 0).await, &format!("5 keys at revision {}", last.revision));
     assert_has(&shell.run(&format!("{} --restore backup", commands[0]), 2).await, "use another directory");
     let _new = [0, 1].map(|node| shell.start(&format!("{} --restore backup --data-dir new", commands[node])));
@@ -163,9 +155,7 @@ async fn a_node_of_an_earlier_cluster_with_the_same_settings_is_rejected(protoco
     let shell = Shell::new(&addresses);
     let mut old = commands.each_ref().map(|command| shell.start(&format!("{command} --log-level debug")));
     old[2].prints("wrote a checkpoint").await;
-    for node in &mut old {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut old).await;
     let new = [0, 1].map(|node| shell.start(&format!("{} --data-dir new --log-level debug", commands[node])));
     for node in &new {
         node.prints("wrote a checkpoint").await;

@@ -1,7 +1,8 @@
 //! The program, as users run it.
 
-use crate::cluster::{in_time, wait_for};
+use crate::cluster::{address, in_time, ports, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
+use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -21,6 +22,28 @@ pub(crate) struct Process(proofmark_test_support::Process);
 impl Shell {
     pub(crate) fn new(endpoints: &[String]) -> Self {
         Self { directory: TempDir::new().unwrap(), endpoints: endpoints.join(",") }
+    }
+
+    /// Returns a shell whose endpoint is a free address, and that address.
+    pub(crate) fn with_address() -> (Self, String) {
+        let at = address();
+        (Self::new(std::slice::from_ref(&at)), at)
+    }
+
+    /// Returns such a shell, and the command that runs a cluster of one node at its endpoint.
+    pub(crate) fn with_node() -> (Self, String) {
+        let (shell, at) = Self::with_address();
+        (shell, format!("serve --id 1 --peers 1={at} --election-timeout 100ms"))
+    }
+
+    /// Returns a shell for a cluster of `serve --cluster`, and the first of its three ports.
+    pub(crate) fn with_ports() -> (Self, u16) {
+        let port = ports();
+        (Self::new(&[format!("127.0.0.1:{port}")]), port)
+    }
+
+    pub(crate) fn path(&self, name: impl AsRef<Path>) -> PathBuf {
+        self.directory.path().join(name)
     }
 
     /// Starts a command. If that is a node, its directory is prepared first.
@@ -98,6 +121,10 @@ impl Shell {
         process.output()
     }
 
+    pub(crate) async fn healthy(&self) {
+        wait_for(async || self.start("kv status").exit().await.filter(|code| *code == 0)).await;
+    }
+
     pub(crate) async fn kv(&self, line: &str) -> String {
         self.run(&format!("kv {line}"), 0).await
     }
@@ -115,6 +142,12 @@ impl Process {
     /// Waits for a text in the output, and returns all of that.
     pub(crate) async fn prints(&self, text: &str) -> String {
         wait_for(async || Some(self.output()).filter(|output| output.contains(text))).await
+    }
+
+    /// Waits for the end, checks the exit code, and returns the output.
+    pub(crate) async fn finish(&mut self, code: i32) -> String {
+        assert_eq!(self.exit().await, Some(code), "{}", self.output());
+        self.output()
     }
 
     pub(crate) async fn exit(&mut self) -> Option<i32> {
@@ -146,6 +179,12 @@ fn with_default(line: &str, commands: &[&str], option: &str, value: &str) -> Str
             format!("{command} {option} {value} {rest}")
         }
         _ => line.to_owned(),
+    }
+}
+
+pub(crate) async fn kill_all(processes: &mut [Process]) {
+    for process in processes {
+        process.stop(Signal::KILL).await;
     }
 }
 

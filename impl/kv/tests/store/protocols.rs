@@ -1,7 +1,7 @@
 //! The choice of the consensus protocol: no cluster and no directory mixes two.
 
 use crate::cluster::{Cluster, Node, address, assert_has, ports, wait_for};
-use crate::operations::{healthy, plan};
+use crate::operations::plan;
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Identity, Storage};
@@ -60,14 +60,14 @@ async fn a_founder_with_another_protocol_is_refused(protocol: Protocol) {
     shell.kv("put a 1").await;
     early.stop(Signal::KILL).await;
     let _third = shell.start(&commands[2]);
-    healthy(&shell).await;
+    shell.healthy().await;
 }
 
 with_each_protocol!(a_new_member_needs_the_protocol_of_its_cluster);
 async fn a_new_member_needs_the_protocol_of_its_cluster(protocol: Protocol) {
     let (cluster, other, at) =
         (Cluster::start(protocol, 1, |options| options.election_timeout *= 4), other(protocol), address());
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let shell = cluster.shell();
     cluster.leader().await;
     let added = shell.kv(&format!("member add 2 {at}")).await;
     let mut wrong = cluster.nodes[&1].options.clone();
@@ -84,7 +84,7 @@ async fn an_unknown_protocol_is_refused() {
     let at = address();
     let (shell, serve) = (Shell::new(std::slice::from_ref(&at)), format!("serve --id 1 --peers 1={at}"));
     assert_has(&shell.run(&format!("{serve} --protocol zab"), 2).await, "possible values: raft, paxos");
-    let directory = shell.directory.path().join("proofmark-data/node-1");
+    let directory = shell.path("proofmark-data/node-1");
     let identity = Identity { node: NodeId(1), protocol: "zab".to_owned(), ..Identity::default() };
     Storage::create(&directory, wal::Options::default(), &identity, &[7]).unwrap();
     for command in [&serve, "kv snapshot save file --from proofmark-data/node-1"] {

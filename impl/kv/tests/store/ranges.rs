@@ -2,11 +2,11 @@
 
 mod scripted;
 
-use crate::cluster::{Cluster, patient, wait_until};
-use crate::process::Shell;
+use crate::cluster::{Cluster, fill, patient, put, wait_until};
+use crate::shards::sharded;
 use proofmark_impl::kv::{
-    Client, KeyRange, KeyValue, Protocol, PutRequest, RangeRequest, Rejection, Request, RequestOp, Response,
-    ScanRequest, ScanResponse, TxnRequest,
+    Client, KeyRange, KeyValue, Protocol, RangeRequest, Rejection, Request, RequestOp, Response, ScanRequest,
+    ScanResponse, TxnRequest,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -30,7 +30,7 @@ impl Mover {
         let task = tokio::spawn(async move {
             while !stopped.load(Ordering::Relaxed) {
                 let from = counter.load(Ordering::Relaxed) as usize % 2;
-                let success = vec![RequestOp::DeleteRange(KeyRange::key(PLACES[from])), put(PLACES[1 - from].into())];
+                let success = vec![RequestOp::DeleteRange(KeyRange::key(PLACES[from])), put(PLACES[1 - from], "")];
                 match client.txn(TxnRequest { success, ..TxnRequest::default() }).await {
                     Ok(_) => _ = counter.fetch_add(1, Ordering::Relaxed),
                     Err(error) => assert!(error.to_string().contains("aborted"), "{error}"),
@@ -53,19 +53,8 @@ impl Mover {
     }
 }
 
-fn put(key: String) -> RequestOp {
-    RequestOp::Put(PutRequest { key: key.into(), ..PutRequest::default() })
-}
-
 fn all() -> RangeRequest {
     KeyRange::prefix("key/").into()
-}
-
-async fn fill(client: &Client, keys: usize) {
-    let puts: Vec<_> = (0..keys).map(|key| put(format!("key/{key:06}"))).collect();
-    for success in puts.chunks(128).map(<[_]>::to_vec) {
-        client.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
-    }
 }
 
 /// Asserts that a read has the filled keys in order, and the moving one in one place.
@@ -93,16 +82,12 @@ async fn read_under_writes(cluster: &Cluster, keys: usize) {
     let last = if limited.kvs[0].key == PLACES[0] { "key/001498" } else { "key/001499" };
     assert_eq!((limited.kvs.len(), limited.more, &limited.kvs[1_499].key[..]), (1_500, true, last.as_bytes()));
 
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let shell = cluster.shell();
     let printed = shell.kv("get key/ --prefix").await;
     let places = printed.lines().filter(|line| PLACES.iter().any(|place| line.starts_with(place))).count();
     assert_eq!((places, printed.lines().count()), (1, keys + 1));
     assert_eq!(shell.kv("get key/ --prefix --count --stale").await, format!("{}\n", keys + 1));
     mover.finish().await;
-}
-
-fn sharded(size: u16, shards: u16) -> Cluster {
-    Cluster::start(Protocol::Raft, size, |node| node.shards = Some(shards))
 }
 
 with_each_protocol!(a_range_shows_one_revision, paxos: deep);
@@ -112,23 +97,23 @@ async fn a_range_shows_one_revision(protocol: Protocol) {
 
 #[tokio::test]
 async fn a_range_shows_one_moment_of_all_shards() {
-    read_under_writes(&sharded(3, 4), 3_500).await;
+    read_under_writes(&sharded(3, 4, |_| {}), 3_500).await;
 }
 
 #[tokio::test]
 async fn a_read_of_100_000_keys_succeeds() {
-    read_under_writes(&Cluster::start(Protocol::Raft, 1, |_| {}), 100_000).await;
+    read_under_writes(&Cluster::single(), 100_000).await;
 }
 
 #[tokio::test]
 async fn a_read_of_100_000_keys_succeeds_with_shards() {
     needs_deep!("a read of 100,000 keys in shards");
-    read_under_writes(&sharded(3, 8), 100_000).await;
+    read_under_writes(&sharded(3, 8, |_| {}), 100_000).await;
 }
 
 #[tokio::test]
 async fn a_range_shows_one_revision_while_its_node_stops() {
-    for mut cluster in [Cluster::start(Protocol::Raft, 3, |_| {}), sharded(3, 4)] {
+    for mut cluster in [Cluster::start(Protocol::Raft, 3, |_| {}), sharded(3, 4, |_| {})] {
         fill(&cluster.client, 3_500).await;
         let leader = cluster.leader().await;
         let mover = Mover::start(&cluster.client).await;
@@ -142,7 +127,7 @@ async fn a_range_shows_one_revision_while_its_node_stops() {
 
 #[tokio::test]
 async fn a_node_keeps_two_scans_and_drops_those_of_idle_clients() {
-    let cluster = sharded(1, 2);
+    let cluster = sharded(1, 2, |_| {});
     let client = &cluster.client;
     fill(client, 10).await;
     let scan = async |cursor| {

@@ -1,21 +1,19 @@
 //! The guards of a restore: sequencers, revisions, an ignored file, and memory.
 
-use crate::cluster::{Cluster, Node, address, assert_has, patient, ports};
+use crate::cluster::{Cluster, Node, address, assert_has, patient};
+use crate::http_access::{exchange, post};
 use crate::init::changes;
-use crate::process::{PROGRAM, Shell};
+use crate::process::{PROGRAM, Shell, kill_all};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{ClusterId, Identity, Storage};
 use proofmark_impl::kv::{
     Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, Protocol, Rejection, Request, Response,
     ServeOptions, Start, TxnRequest,
 };
-use proofmark_impl::locks::client as locks;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use rustix::process::Signal;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 #[cfg(target_os = "linux")]
 mod large;
@@ -32,15 +30,12 @@ async fn save(cluster: &Cluster) -> Backup {
 }
 
 /// Takes a lock, and returns its sequencer.
-async fn sequencer(cluster: &Cluster) -> u64 {
+pub(crate) async fn sequencer(cluster: &Cluster) -> u64 {
     sequencer_at(cluster.nodes.values().map(Node::address)).await
 }
 
 pub(crate) async fn sequencer_at(addresses: impl IntoIterator<Item = &str>) -> u64 {
-    let mut options = locks::Options::default();
-    options.lease = Duration::from_hours(1);
-    options.network = patient();
-    let client = locks::Client::connect(addresses, options).await.unwrap();
+    let client = crate::locks::connect_to(addresses).await;
     let sequencer = client.lock("job").await.unwrap().sequencer();
     client.close().await.unwrap();
     sequencer
@@ -105,7 +100,7 @@ async fn a_fence_follows_a_restore_of_its_cluster_and_of_no_other() {
         let at = cluster.nodes[&1].address();
         shell.run(&format!("lock job --timeout 40s --endpoints {at} -- {PROGRAM} fence job.fence -- true"), code).await
     };
-    let [own, unrelated] = [(); 2].map(|()| Cluster::start(Protocol::Raft, 1, |_| {}));
+    let [own, unrelated] = [(); 2].map(|()| Cluster::single());
     enter(&own, 0).await;
     let stranger = restore(&save(&unrelated).await, (Protocol::Raft, None), 1);
     assert_has(&enter(&stranger, 77).await, "is the fence of lock \"job\" of cluster");
@@ -118,7 +113,7 @@ async fn a_fence_follows_a_restore_of_its_cluster_and_of_no_other() {
 async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_leases() {
     const DELAY: Duration = Duration::from_secs(2);
 
-    let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
+    let backup = save(&Cluster::single()).await;
     for_each_kind(async |(protocol, shards)| {
         let start = |restore_lock_delay| {
             Cluster::start(protocol, 1, |options| {
@@ -136,10 +131,9 @@ async fn a_restored_cluster_takes_writes_at_once_and_grants_locks_after_the_old_
 
 #[tokio::test]
 async fn the_delay_of_the_locks_lasts_from_the_preparation_until_a_start_names_another() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
-    let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
-    std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+    let (shell, at) = Shell::with_address();
+    let file = Cluster::single().client.snapshot().await.unwrap();
+    std::fs::write(shell.path("backup"), file).unwrap();
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
     shell.run(&format!("{serve} --init --restore backup --restore-lock-delay 50m"), 0).await;
 
@@ -154,7 +148,7 @@ async fn the_delay_of_the_locks_lasts_from_the_preparation_until_a_start_names_a
 
 #[tokio::test]
 async fn by_default_the_locks_of_the_http_api_wait_for_their_own_default_lease() {
-    let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
+    let backup = save(&Cluster::single()).await;
     let started = Instant::now();
     let cluster = Cluster::start(Protocol::Raft, 1, |options| {
         (options.start, options.restore_lock_delay) = (Start::Restore(backup.clone()), None);
@@ -182,9 +176,7 @@ async fn a_node_refuses_its_old_directory_while_a_majority_runs_the_restored_clu
     let new = |id| format!("serve --id {id} --peers {peers} --election-timeout 400ms --data-dir new --restore backup");
     let mut nodes = [1, 2, 3].map(|id| shell.start(&old(id)));
     shell.kv("snapshot save backup").await;
-    for node in &mut nodes {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut nodes).await;
     for id in 1..=3 {
         shell.prepare(&new(id));
     }
@@ -196,7 +188,7 @@ async fn a_node_refuses_its_old_directory_while_a_majority_runs_the_restored_clu
     shell.kv(&format!("put colour green --endpoints {}", addresses[0])).await;
     survivor.stop(Signal::KILL).await;
 
-    let directory = shell.directory.path().join("old");
+    let directory = shell.path("old");
     let before = changes(&directory);
     assert_has(&shell.run(&old(3), 2).await, "start the node with its directory of that cluster");
     assert_eq!(changes(&directory), before);
@@ -208,25 +200,21 @@ async fn a_node_refuses_its_old_directory_while_a_majority_runs_the_restored_clu
 async fn the_locks_of_the_http_api_wait_for_the_old_leases_too() {
     let (at, http) = (address(), address());
     let shell = Shell::new(std::slice::from_ref(&at));
-    let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
-    std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+    let file = Cluster::single().client.snapshot().await.unwrap();
+    std::fs::write(shell.path("backup"), file).unwrap();
     let started = Instant::now();
     let flags = format!("--election-timeout 100ms --restore backup --restore-lock-delay 2s --http {http}");
     let _node = shell.start(&format!("serve --id 1 --peers 1={at} {flags}"));
     shell.kv("put colour green").await;
 
-    let body = r#"{"name": "am9i"}"#;
-    let head = format!("POST /v3/lock/lock HTTP/1.1\r\nHost: {http}\r\nContent-Length: {}", body.len());
-    let mut stream = TcpStream::connect(&http).await.unwrap();
-    stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await.unwrap();
-    let mut status = [0; 12];
-    stream.read_exact(&mut status).await.unwrap();
-    assert!(&status == b"HTTP/1.1 200" && started.elapsed() >= Duration::from_secs(2));
+    let request = post("lock/lock", &format!("Host: {http}\r\n"), &r#"{"name": "am9i"}"#);
+    assert!(exchange(&http, None, &request).await.starts_with("HTTP/1.1 200"));
+    assert!(started.elapsed() >= Duration::from_secs(2));
 }
 
 #[tokio::test]
 async fn later_leaders_keep_the_floors() {
-    let backup = save(&Cluster::start(Protocol::Raft, 1, |_| {})).await;
+    let backup = save(&Cluster::single()).await;
     for_each_kind(async |kind| {
         let mut cluster = restore(&backup, kind, 3);
         let first = sequencer(&cluster).await;
@@ -248,7 +236,7 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
     /// The start of 2100, in microseconds since 1970.
     const SAVED: u64 = 4_102_444_800_000_000;
 
-    let source = Cluster::start(Protocol::Raft, 1, |_| {});
+    let source = Cluster::single();
     assert_eq!(sequencer(&source).await, 1);
     let sound = source.client.snapshot().await.unwrap();
     // The file ends with the greatest sequencer, the number of locks with data, the lineage, whether there were roles,
@@ -259,9 +247,8 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
     ahead.extend(crc32fast::hash(&ahead).to_le_bytes());
 
     for (file, flags) in [(&ahead, ""), (&ahead, "--protocol paxos"), (&ahead, "--shards 2"), (&sound, "")] {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
-        std::fs::write(shell.directory.path().join("backup"), file).unwrap();
+        let (shell, at) = Shell::with_address();
+        std::fs::write(shell.path("backup"), file).unwrap();
         let times = "--election-timeout 100ms --restore-lock-delay 0s";
         let node = shell.start(&format!("serve --id 1 --peers 1={at} {times} --restore backup {flags}"));
         let first = sequencer_at([at.as_str()]).await;
@@ -277,7 +264,7 @@ async fn a_clock_that_is_behind_the_saved_sequencers_causes_a_warning_and_a_skip
 
 #[tokio::test]
 async fn each_restore_ends_the_watches_and_fails_the_comparisons_of_all_clusters_before_it() {
-    let old = Cluster::start(Protocol::Raft, 1, |_| {});
+    let old = Cluster::single();
     let saved = old.client.put("key", "saved").await.unwrap();
     let backup = save(&old).await;
     let lost = old.client.put("key", "lost").await.unwrap();
@@ -309,7 +296,7 @@ async fn each_restore_ends_the_watches_and_fails_the_comparisons_of_all_clusters
 
 #[tokio::test]
 async fn a_restore_repeats_no_lease_and_skips_at_least_the_revisions_that_are_asked_for() {
-    let old = Cluster::start(Protocol::Raft, 1, |_| {});
+    let old = Cluster::single();
     let mut backup = save(&old).await;
     let grant = async |cluster: &Cluster| cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
     let mut leases = vec![grant(&old).await];
@@ -325,7 +312,7 @@ async fn a_restore_repeats_no_lease_and_skips_at_least_the_revisions_that_are_as
 
 #[tokio::test]
 async fn a_bump_does_not_push_revisions_ahead_of_the_next_restore() {
-    let old = Cluster::start(Protocol::Raft, 1, |_| {});
+    let old = Cluster::single();
     let restored = restore(&save(&old).await, (Protocol::Raft, None), 1);
     let mut revisions = vec![restored.client.put("key", "").await.unwrap()];
 
@@ -340,7 +327,7 @@ async fn a_bump_does_not_push_revisions_ahead_of_the_next_restore() {
 
 #[tokio::test]
 async fn founders_that_would_begin_in_different_states_form_different_clusters() {
-    let file = Cluster::start(Protocol::Raft, 1, |_| {}).client.snapshot().await.unwrap();
+    let file = Cluster::single().client.snapshot().await.unwrap();
     let at = address();
     let mut options = ServeOptions::new(NodeId(1), [(NodeId(1), at.clone())].into(), "/data");
     options.election_timeout = Duration::from_millis(100);
@@ -377,11 +364,10 @@ async fn founders_that_would_begin_in_different_states_form_different_clusters()
 
 #[tokio::test]
 async fn a_second_restore_into_a_directory_never_replaces_its_data() {
-    let port = ports();
-    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
-    let source = Cluster::start(Protocol::Raft, 1, |_| {});
+    let (shell, port) = Shell::with_ports();
+    let source = Cluster::single();
     source.client.put("a", "saved").await.unwrap();
-    std::fs::write(shell.directory.path().join("backup"), source.client.snapshot().await.unwrap()).unwrap();
+    std::fs::write(shell.path("backup"), source.client.snapshot().await.unwrap()).unwrap();
     let flags = "--election-timeout 100ms --log-level off --restore backup --bump-revision 1000 --mark-compacted";
     let alone = format!("serve --id 1 --peers 1=127.0.0.1:{port} {flags}");
     assert_has(&shell.run(&alone, 2).await, "has no data");

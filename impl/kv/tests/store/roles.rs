@@ -3,14 +3,14 @@
 mod forgotten;
 mod leases;
 
-use crate::cluster::{Cluster, address, assert_has, in_time, without_attempt_timeout};
+use crate::cluster::{Cluster, address, assert_has, in_time};
 use crate::process::{Shell, send};
-use crate::tls::{Authority, save, tls};
+use crate::tls::{Authority, save};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Refusal};
 use proofmark_impl::kv::{
-    Call, Client, ClientError, KeyRange, Outcome, Protocol, PutRequest, Rejection, Request, RequestOp, Response, Right,
-    Roles, TxnRequest,
+    Call, ClientError, KeyRange, Outcome, Protocol, PutRequest, Rejection, Request, RequestOp, Response, Right, Roles,
+    TxnRequest,
 };
 use rustix::process::Signal;
 use std::sync::Arc;
@@ -23,24 +23,11 @@ fn roles() -> Roles {
     Roles::new(rights.chain([("ops".to_owned(), Right::Administer)]))
 }
 
-/// Starts a cluster whose client is `ops`.
-fn cluster(authority: &Authority, protocol: Protocol, size: u16, has_roles: bool) -> Cluster {
-    let mut cluster = Cluster::start(protocol, size, |node| {
-        node.network.tls = Some(tls(&authority.issue(&format!("node-{}", node.id))));
-        node.roles = has_roles.then(roles);
-    });
-    cluster.client = client(authority, "ops", cluster.nodes[&1].address());
-    cluster
-}
-
-fn client(authority: &Authority, name: &str, address: &str) -> Client {
-    let mut options = without_attempt_timeout();
-    options.tls = Some(tls(&authority.issue(name)));
-    Client::new([address], options)
-}
-
-async fn connect(authority: &Authority, name: &str, address: &str) -> Connection<Call, Outcome> {
-    Connection::open(address, Some(&tls(&authority.issue(name))), None).await.unwrap()
+/// Starts a cluster with these roles, whose client is `ops`.
+fn start(protocol: Protocol, size: u16) -> (Authority, Cluster) {
+    let authority = Authority::new();
+    let cluster = authority.cluster(protocol, size, |node| node.roles = Some(roles()));
+    (authority, cluster)
 }
 
 async fn open_session(connection: &Connection<Call, Outcome>) -> u64 {
@@ -67,10 +54,9 @@ fn assert_denied<T: std::fmt::Debug>(result: Result<T, ClientError>, reason: &st
 
 with_each_protocol!(a_name_has_only_its_rights);
 async fn a_name_has_only_its_rights(protocol: Protocol) {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, protocol, 3, true);
+    let (authority, cluster) = start(protocol, 3);
     let [a, stranger, node] =
-        ["A", "stranger", "node-7"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
+        ["A", "stranger", "node-7"].map(|name| authority.client(name, cluster.nodes[&1].address()));
     let revision = a.put("a/1", "1").await.unwrap();
     node.put("b/1", "2").await.unwrap();
     assert_denied(a.put("b/1", "3").await, r#"the certificate of a may not write "b/1""#);
@@ -90,10 +76,9 @@ async fn a_name_has_only_its_rights(protocol: Protocol) {
 
 with_each_protocol!(a_role_revokes_a_lease_if_it_may_write_all_its_keys);
 async fn a_role_revokes_a_lease_if_it_may_write_all_its_keys(protocol: Protocol) {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, protocol, 3, true);
+    let (authority, cluster) = start(protocol, 3);
     for node in cluster.nodes.values() {
-        let [a, b, stranger] = ["a", "b", "stranger"].map(|name| client(&authority, name, node.address()));
+        let [a, b, stranger] = ["a", "b", "stranger"].map(|name| authority.client(name, node.address()));
         let lease = cluster.client.lease_grant(Duration::from_hours(1)).await.unwrap().id;
         cluster.client.put_with_lease("a/1", "", lease).await.unwrap();
         cluster.client.put_with_lease("b/1", "", lease).await.unwrap();
@@ -109,10 +94,9 @@ async fn a_role_revokes_a_lease_if_it_may_write_all_its_keys(protocol: Protocol)
 
 #[tokio::test]
 async fn a_repeated_grant_or_revocation_gets_its_first_answer() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 1, true);
+    let (authority, cluster) = start(Protocol::Raft, 1);
     cluster.leader().await;
-    let a = connect(&authority, "a", cluster.nodes[&1].address()).await;
+    let a = authority.connect("a", cluster.nodes[&1].address()).await.unwrap();
     let session = open_session(&a).await;
     let grant = Call { session: Some((session, 1)), request: Arc::new(Request::LeaseGrant { ttl_ms: 3_600_000 }) };
     let granted = a.call(grant.clone()).await.unwrap();
@@ -127,11 +111,10 @@ async fn a_repeated_grant_or_revocation_gets_its_first_answer() {
 
 #[tokio::test]
 async fn a_foreign_session_neither_shows_an_answer_nor_swallows_a_write() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 1, true);
+    let (authority, cluster) = start(Protocol::Raft, 1);
     cluster.leader().await;
     let at = cluster.nodes[&1].address();
-    let (a, b) = (connect(&authority, "a", at).await, connect(&authority, "b", at).await);
+    let (a, b) = (authority.connect("a", at).await.unwrap(), authority.connect("b", at).await.unwrap());
     let (of_a, of_b) = (open_session(&a).await, open_session(&b).await);
     let mut reached = 0;
     // Whichever name has the greater tag can reach the other's session, by the identifier that it would see itself.
@@ -161,17 +144,20 @@ async fn a_foreign_session_neither_shows_an_answer_nor_swallows_a_write() {
 #[tokio::test]
 async fn a_write_takes_effect_once_while_roles_are_turned_on() {
     let authority = Authority::new();
-    let mut cluster = cluster(&authority, Protocol::Raft, 1, false);
+    let mut cluster = authority.cluster(Protocol::Raft, 1, |_| {});
     cluster.leader().await;
     let at = cluster.nodes[&1].address().to_owned();
-    let before = connect(&authority, "a", &at).await;
+    let before = authority.connect("a", &at).await.unwrap();
     let write = put_and_get((open_session(&before).await, 1), "a/1");
     before.call(write.clone()).await.unwrap().unwrap().unwrap();
     cluster.node(1).stop().await;
     cluster.node(1).options.roles = Some(roles());
     cluster.node(1).resume();
     cluster.leader().await;
-    assert_eq!(connect(&authority, "a", &at).await.call(write).await.unwrap(), Ok(Err(Rejection::SessionExpired)));
+    assert_eq!(
+        authority.connect("a", &at).await.unwrap().call(write).await.unwrap(),
+        Ok(Err(Rejection::SessionExpired))
+    );
     assert_eq!(cluster.client.get("a/1").await.unwrap().unwrap().version, 1);
 }
 
@@ -181,7 +167,7 @@ async fn commands_report_a_denial_and_sighup_reloads_the_file() {
     let shell = Shell::new(std::slice::from_ref(&at));
     let write = |text: &str| {
         let utf16: Vec<_> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        std::fs::write(shell.directory.path().join("roles"), utf16).unwrap();
+        std::fs::write(shell.path("roles"), utf16).unwrap();
     };
     write("# Roles\r\nAPP Read,Write a/\r\n");
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --roles roles");
@@ -193,7 +179,7 @@ async fn commands_report_a_denial_and_sighup_reloads_the_file() {
     let denied = shell.run(&format!("kv put b/1 1 {app}"), 6).await;
     assert_eq!(denied, "error: permission denied: the certificate of app may not write \"b/1\"\n");
     shell.run(&format!("kv put b/1 1 --ttl 1h {app}"), 6).await;
-    let leases = client(&authority, "node-2", &at).call(Request::LeaseList).await.unwrap();
+    let leases = authority.client("node-2", &at).call(Request::LeaseList).await.unwrap();
     assert!(matches!(&leases, Response::LeaseList(ids) if ids.len() == 1), "only a/1 has a lease: {leases:?}");
     shell.run(&format!("lock {app} a/lock -- true"), 0).await;
     assert_has(&shell.run(&format!("lock {app} b/lock -- true"), 69).await, "permission denied");

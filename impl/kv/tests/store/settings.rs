@@ -1,14 +1,13 @@
 //! Settings from a file and the environment, the forms of endpoints, and the metrics of the store.
 
-use crate::cluster::{Cluster, address, assert_has, in_time, patient, ports, wait_until};
+use crate::cluster::{Cluster, address, assert_has, patient, ports, wait_until};
 use crate::connections::scrape;
 use crate::process::{Process, Shell, send, suggested};
-use proofmark_impl::kv::{Client, Protocol};
+use proofmark_impl::kv::Client;
 use rustix::process::Signal;
 use std::fs;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 
 fn start_with(shell: &Shell, variables: &[(&str, &str)], line: &str) -> Process {
     let mut command = Shell::with_default_signals();
@@ -18,12 +17,9 @@ fn start_with(shell: &Shell, variables: &[(&str, &str)], line: &str) -> Process 
 
 /// Sends a request as curl does, and returns the response.
 async fn http(address: &str, request: &str, body: &str) -> String {
-    let (mut stream, mut response) = (TcpStream::connect(address).await.unwrap(), String::new());
     let headers = format!("Host: {address}\r\nConnection: close\r\nContent-Type: application/x-www-form-urlencoded");
     let request = format!("{request} HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
-    stream.write_all(request.as_bytes()).await.unwrap();
-    in_time(stream.read_to_string(&mut response)).await.unwrap();
-    response
+    crate::http_access::exchange(address, None, &request).await
 }
 
 /// Waits until the metrics have all of these lines.
@@ -39,7 +35,7 @@ async fn wait_for_metrics(address: &str, lines: &[&str]) {
 async fn a_node_takes_its_settings_from_all_sources_and_reports_its_store_in_the_metrics() {
     let (at, metrics) = (address(), address());
     let shell = Shell::new(std::slice::from_ref(&at));
-    let directory = shell.directory.path().join("etc");
+    let directory = shell.path("etc");
     fs::create_dir(&directory).unwrap();
     let file = format!("id = 1\npeers = ['1={at}']\ndata-dir = 'data'\nquota = '1MB'\nmetrics = '{at}'\n");
     fs::write(directory.join("node.toml"), file).unwrap();
@@ -66,9 +62,8 @@ async fn a_node_takes_its_settings_from_all_sources_and_reports_its_store_in_the
 
 #[tokio::test]
 async fn the_nodes_of_a_local_cluster_get_its_settings_but_not_its_variables() {
-    let port = ports();
-    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
-    fs::write(shell.directory.path().join("local.toml"), format!("port = {port}\nquota = '2kB'")).unwrap();
+    let (shell, port) = Shell::with_ports();
+    fs::write(shell.path("local.toml"), format!("port = {port}\nquota = '2kB'")).unwrap();
     let variables = [("CONFIG", "local.toml"), ("CLIENT_CERT", "client.pem"), ("METRICS", "127.0.0.1:1")];
     let cluster = start_with(&shell, &variables, "serve --cluster 1 --election-timeout 100ms");
     let output = cluster.prints("Ctrl-C").await;
@@ -84,8 +79,7 @@ async fn the_nodes_of_a_local_cluster_get_its_settings_but_not_its_variables() {
 
 #[tokio::test]
 async fn an_empty_or_misspelt_variable_of_security_stops_nodes_and_clients() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     let init = format!("serve --init --id 1 --peers 1={at}");
     for (line, variable, cause) in [
         (&init[..], ("ROLES", ""), "PROOFMARK_ROLES is empty"),
@@ -99,14 +93,14 @@ async fn an_empty_or_misspelt_variable_of_security_stops_nodes_and_clients() {
         assert_eq!(process.exit().await, Some(2), "{line}: {}", process.output());
         assert_has(&process.output(), cause);
     }
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert!(!shell.path("proofmark-data").exists());
     assert_eq!(start_with(&shell, &[("CLIENT_CERT", "")], "kv --help").exit().await, Some(0));
     assert_eq!(start_with(&shell, &[("LOG_LEVEL", "")], &init).exit().await, Some(0));
 }
 
 #[tokio::test]
 async fn endpoints_may_be_urls_and_have_a_trailing_comma() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let cluster = Cluster::single();
     let at = cluster.nodes[&1].address();
     let shell = Shell::new(&[format!("http://{at}/"), String::new()]);
     shell.kv("put a 1").await;
@@ -139,7 +133,7 @@ async fn a_local_cluster_serves_http_on_three_ports_and_its_examples_work() {
     for (http, cause) in [(0, "from 1 to 65533"), (65_534, "from 1 to 65533"), (port - 2, "the nodes use ports")] {
         assert_has(&shell.run(&serve(http), 2).await, cause);
     }
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert!(!shell.path("proofmark-data").exists());
 
     let cluster = shell.start(&serve(first));
     let output = cluster.prints("Ctrl-C").await;

@@ -4,8 +4,8 @@ mod backups;
 mod commands;
 mod salvage;
 
-use crate::cluster::{Cluster, Node, address, assert_has, patient, wait_for};
-use crate::tls::{Authority, tls};
+use crate::cluster::{Cluster, Node, address, assert_has, fill, patient, put, wait_for};
+use crate::tls::Authority;
 use fastrand::Rng;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Refusal;
@@ -17,23 +17,11 @@ use proofmark_impl::replicated::Bytes;
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::sync::Arc;
 
-fn sharded(nodes: u16, shards: u16, change: impl Fn(&mut ServeOptions)) -> Cluster {
+pub(crate) fn sharded(nodes: u16, shards: u16, change: impl Fn(&mut ServeOptions)) -> Cluster {
     Cluster::start(Protocol::Raft, nodes, |options| {
         options.shards = Some(shards);
         change(options);
     })
-}
-
-fn put(key: impl Into<Bytes>, value: impl Into<Bytes>) -> RequestOp {
-    RequestOp::Put(PutRequest { key: key.into(), value: value.into(), lease: 0 })
-}
-
-/// Sets this number of keys, a hundred in each transaction.
-async fn fill(client: &Client, keys: usize) {
-    let puts: Vec<_> = (0..keys).map(|key| put(format!("key/{key:04}"), key.to_string())).collect();
-    for success in puts.chunks(100).map(<[_]>::to_vec) {
-        client.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
-    }
 }
 
 /// Reads all keys with a prefix.
@@ -112,7 +100,7 @@ fn without_revisions(mut response: Response) -> Response {
 
 #[tokio::test]
 async fn answers_equal_those_without_shards_apart_from_revisions_and_the_ends_of_pages() {
-    let clusters = [Cluster::start(Protocol::Raft, 1, |_| {}), sharded(4, 8, |_| {})];
+    let clusters = [Cluster::single(), sharded(4, 8, |_| {})];
     let (mut rng, [plain, sharded]) = (Rng::with_seed(1), clusters.each_ref().map(|cluster| &cluster.client));
     for number in 0..400 {
         let request = random_request(&mut rng);
@@ -176,14 +164,12 @@ async fn a_new_member_learns_the_count_and_takes_over_the_replicas_of_one_that_l
 async fn roles_are_checked_at_each_node() {
     let authority = Authority::new();
     let rights = [Right::Read("a/".into()), Right::Write("a/".into())].map(|right| ("a".to_owned(), right));
-    let cluster = sharded(3, 4, |options| {
-        options.network.tls = Some(tls(&authority.issue(&format!("node-{}", options.id))));
+    let cluster = authority.cluster(Protocol::Raft, 3, |options| {
+        options.shards = Some(4);
         options.roles = Some(Roles::new(rights.clone()));
     });
     for node in cluster.nodes.values() {
-        let mut options = patient();
-        options.tls = Some(tls(&authority.issue("a")));
-        let client = Client::new([node.address()], options);
+        let client = authority.client("a", node.address());
         let mut txn =
             TxnRequest { success: (0..8).map(|key| put(format!("a/{key}"), "1")).collect(), ..<_>::default() };
         assert!(client.txn(txn.clone()).await.unwrap().succeeded);

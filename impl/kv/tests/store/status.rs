@@ -1,6 +1,6 @@
 //! `kv status` names the cause of each problem.
 
-use crate::cluster::{Cluster, Node, address, assert_has, in_time, patient, wait_for, wait_until};
+use crate::cluster::{Cluster, Node, address, assert_has, in_time, patient, wait_for};
 use crate::process::Shell;
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{self, Client, Protocol, ServeOptions};
@@ -97,7 +97,7 @@ async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol
     }
     in_time(load.shutdown()).await;
     cluster.client.put("b", "").await.unwrap();
-    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+    shell.healthy().await;
 
     cluster.node(3).stop().await;
     *cluster.node(3) = Node::start(cluster.nodes[&3].options.clone(), copy);
@@ -109,7 +109,7 @@ async fn a_node_on_an_outdated_copy_of_its_directory_is_named(protocol: Protocol
 
     cluster.node(3).stop().await;
     shell.kv("member remove 3").await;
-    wait_until(async || shell.start("kv status").exit().await == Some(0)).await;
+    shell.healthy().await;
 }
 
 const UNREACHABLE: &str = "cannot be reached: Connection refused";

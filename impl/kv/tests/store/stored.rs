@@ -75,7 +75,7 @@ async fn each_data_directory_opens_whole_and_takes_writes() {
         unpack(name, shell.directory.path());
         let mut found = open_and_continue(&shell, &at, "", protocol).await;
 
-        let fence = shell.directory.path().join("journal.fence");
+        let fence = shell.path("journal.fence");
         if fence.exists() {
             let Err(FenceError::Stale(stale)) = Fence::new(&fence).enter(0) else { panic!("the fence is empty") };
             drop(Fence::new(&fence).enter(stale.greatest + 1).unwrap());
@@ -90,11 +90,10 @@ async fn each_data_directory_opens_whole_and_takes_writes() {
 async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
     assert_lists_all("snapshots", &RESTORES.map(|(name, ..)| name));
     run_all(RESTORES.into_iter().map(async |(name, flags, protocol)| {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
+        let (shell, at) = Shell::with_address();
         // The stored settings expect the snapshot files in this place.
-        copy_folder(&sample("snapshots"), &shell.directory.path().join("files"));
-        copy_folder(&sample("settings"), &shell.directory.path().join("settings"));
+        copy_folder(&sample("snapshots"), &shell.path("files"));
+        copy_folder(&sample("settings"), &shell.path("settings"));
         let status = shell.kv(&format!("snapshot status files/{name} --format json")).await;
 
         let mut found: Vec<_> = status.lines().filter(|line| line.starts_with('{')).map(str::to_owned).collect();
@@ -109,10 +108,9 @@ async fn each_snapshot_file_is_restored_whole_and_takes_writes() {
 #[tokio::test]
 async fn each_prepared_directory_has_its_snapshot_file_and_sets_its_floors() {
     run_all(PREPARED.into_iter().map(async |(name, file, protocol)| {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
+        let (shell, at) = Shell::with_address();
         unpack(name, shell.directory.path());
-        copy_folder(&sample("snapshots"), &shell.directory.path().join("files"));
+        copy_folder(&sample("snapshots"), &shell.path("files"));
         let status = shell.kv(&format!("snapshot status files/{file} --format json")).await;
 
         let started = contents::clock();
@@ -128,8 +126,7 @@ async fn each_prepared_directory_has_its_snapshot_file_and_sets_its_floors() {
 async fn the_lineage_of_a_snapshot_file_passes_to_its_restore() {
     let files = [("raft", "", 0x93e_8843), ("shards", "--shards 2", 0x8c4_a307)];
     run_all(files.map(async |(name, flags, lineage)| {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
+        let (shell, at) = Shell::with_address();
         copy_folder(&sample("lineage"), shell.directory.path());
         let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms");
         let node = shell.start(&format!("{serve} --restore {name}.snapshot {flags}"));
@@ -147,8 +144,7 @@ async fn a_snapshot_file_keeps_its_need_for_roles_or_tls() {
         ("shards-with-tls", "--shards 2", "--insecure", "green", 0x8c4_a307),
     ];
     run_all(files.map(async |(name, flags, waiver, colour, lineage)| {
-        let at = address();
-        let shell = Shell::new(std::slice::from_ref(&at));
+        let (shell, at) = Shell::with_address();
         copy_folder(&sample("lineage"), shell.directory.path());
         let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms {flags}");
         let restore = format!("{serve} --restore {name}.snapshot");
@@ -163,8 +159,7 @@ async fn a_snapshot_file_keeps_its_need_for_roles_or_tls() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_restored_directory_keeps_its_lineage_and_its_need_for_roles() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     extract(&sample("lineage/restored-with-roles.tgz"), shell.directory.path());
 
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir .");
@@ -177,8 +172,7 @@ async fn a_restored_directory_keeps_its_lineage_and_its_need_for_roles() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_directory_keeps_its_need_for_tls_and_its_delay_of_locks() {
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     extract(&sample("remembered/tls-and-lock-delay.tgz"), shell.directory.path());
 
     let serve = format!("serve --id 1 --peers 1={at} --election-timeout 100ms --data-dir .");

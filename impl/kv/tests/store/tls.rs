@@ -1,11 +1,11 @@
 //! Mutual TLS.
 
-use crate::cluster::{Cluster, address, assert_has, ports, wait_for, wait_until, without_attempt_timeout};
+use crate::cluster::{Cluster, address, assert_has, wait_for, wait_until, without_attempt_timeout};
 use crate::connections::scrape;
 use crate::process::{Shell, send};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Connection, Hello, Peer, Tls};
-use proofmark_impl::kv::{Call, Client, Outcome, Protocol, Request};
+use proofmark_impl::kv::{Call, Client, Outcome, Protocol, Request, ServeOptions};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa, KeyPair};
 use rustix::process::Signal;
 use std::time::{Duration, SystemTime};
@@ -31,14 +31,24 @@ impl Authority {
         [self.0.pem(), parameters.signed_by(&key, &self.0).unwrap().pem(), key.serialize_pem()]
     }
 
-    fn cluster(&self, protocol: Protocol, size: u16) -> Cluster {
+    /// Starts nodes with certificates. The cluster's client is `ops`.
+    pub(crate) fn cluster(&self, protocol: Protocol, size: u16, change: impl Fn(&mut ServeOptions)) -> Cluster {
         let mut cluster = Cluster::start(protocol, size, |node| {
             node.network.tls = Some(tls(&self.issue(&format!("node-{}", node.id))));
+            change(node);
         });
-        let mut options = without_attempt_timeout();
-        options.tls = Some(tls(&self.issue("client")));
-        cluster.client = Client::new([cluster.node(1).address()], options);
+        cluster.client = self.client("ops", cluster.nodes[&1].address());
         cluster
+    }
+
+    pub(crate) fn client(&self, name: &str, address: &str) -> Client {
+        let mut options = without_attempt_timeout();
+        options.tls = Some(tls(&self.issue(name)));
+        Client::new([address], options)
+    }
+
+    pub(crate) async fn connect(&self, name: &str, address: &str) -> std::io::Result<Connection<Call, Outcome>> {
+        Connection::open(address, Some(&tls(&self.issue(name))), None).await
     }
 }
 
@@ -49,7 +59,7 @@ pub(crate) fn tls([authority, certificate, key]: &[String; 3]) -> Tls {
 /// Writes certificates to files whose names end with `suffix`, and returns the flags for them.
 pub(crate) fn save(shell: &Shell, suffix: &str, files: &[String; 3]) -> String {
     let flags = ["cacert", "cert", "key"].into_iter().zip(files).map(|(flag, contents)| {
-        std::fs::write(shell.directory.path().join(format!("{flag}-{suffix}")), contents).unwrap();
+        std::fs::write(shell.path(format!("{flag}-{suffix}")), contents).unwrap();
         format!("--{flag} {flag}-{suffix}")
     });
     flags.collect::<Vec<_>>().join(" ")
@@ -58,14 +68,11 @@ pub(crate) fn save(shell: &Shell, suffix: &str, files: &[String; 3]) -> String {
 with_each_protocol!(both_sides_need_a_certificate_of_the_authority);
 async fn both_sides_need_a_certificate_of_the_authority(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(protocol, 3);
+    let cluster = authority.cluster(protocol, 3, |_| {});
     assert_eq!(cluster.client.put("a", vec![1; 100_000]).await, Ok(2));
     let open = async |tls: Option<Tls>| {
-        Connection::<Call, Outcome>::open(cluster.nodes[&1].address(), tls.as_ref(), None)
-            .await
-            .err()
-            .unwrap()
-            .to_string()
+        let opened = Connection::<Call, Outcome>::open(cluster.nodes[&1].address(), tls.as_ref(), None).await;
+        opened.err().unwrap().to_string()
     };
     let ([ours, certificate, key], [theirs, forged, forged_key]) =
         (authority.issue("client"), Authority::new().issue("client"));
@@ -79,7 +86,7 @@ async fn both_sides_need_a_certificate_of_the_authority(protocol: Protocol) {
 with_each_protocol!(only_a_node_s_certificate_makes_a_peer);
 async fn only_a_node_s_certificate_makes_a_peer(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(protocol, 1);
+    let cluster = authority.cluster(protocol, 1, |_| {});
     cluster.leader().await;
     let peer = Peer { from: NodeId(2), to: NodeId(1), address: address(), incarnation: None };
     let hello = Hello::new(cluster.client.cluster_id(), Some(peer)).with_protocol(protocol.name());
@@ -93,13 +100,13 @@ async fn only_a_node_s_certificate_makes_a_peer(protocol: Protocol) {
 with_each_protocol!(certificates_can_have_any_encoding_and_line_ending);
 async fn certificates_can_have_any_encoding_and_line_ending(protocol: Protocol) {
     let authority = Authority::new();
-    let cluster = authority.cluster(protocol, 1);
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let cluster = authority.cluster(protocol, 1, |_| {});
+    let shell = cluster.shell();
     let [ca, certificate, key] = authority.issue("client");
     let utf16 = format!("\u{feff}{ca}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let titled = format!("Title\n\n{certificate}").replace('\n', "\r\n").into_bytes();
     for (name, bytes) in [("ca", utf16), ("cert", titled), ("key", format!("\u{feff}{key}").into_bytes())] {
-        std::fs::write(shell.directory.path().join(name), bytes).unwrap();
+        std::fs::write(shell.path(name), bytes).unwrap();
     }
     assert_eq!(shell.kv("put a 1 --cacert ca --cert cert --key key").await, "ok, revision 2\n");
     assert_has(
@@ -141,7 +148,7 @@ async fn a_node_refuses_a_certificate_that_cannot_work_and_warns_of_one_that_may
         let lines = [alone.clone(), format!("{alone},2={}", address())];
         if let Some(too_many) = lines.get(*most) {
             assert_has(&shell.run(too_many, 2).await, cause);
-            assert!(!shell.directory.path().join(format!("data-{index}")).exists());
+            assert!(!shell.path(format!("data-{index}")).exists());
         }
         if let Some(allowed) = lines[..*most].last() {
             let node = shell.start(allowed);
@@ -179,9 +186,7 @@ async fn sighup_replaces_the_authority_for_peers_and_clients_and_keeps_it_after_
         let flags = save(&shell, &format!("node-{id}"), &authority.issue(&format!("node-{id}")));
         format!("serve --id {id} --peers 1={},2={} --election-timeout 400ms {flags}", at[0], at[1])
     };
-    let open = async |authority: &Authority| {
-        Connection::<Call, Outcome>::open(&at[0], Some(&tls(&authority.issue("client"))), None).await
-    };
+    let open = async |authority: &Authority| authority.connect("client", &at[0]).await;
     let node = shell.start(&format!("{} --metrics {metrics}", serve(1, &old)));
     let earlier = wait_for(async || open(&old).await.ok()).await;
 
@@ -226,15 +231,14 @@ async fn sighup_replaces_the_authority_for_peers_and_clients_and_keeps_it_after_
 
 #[tokio::test]
 async fn sighup_stops_neither_a_local_cluster_nor_its_node() {
-    let port = ports();
-    let shell = Shell::new(&[format!("127.0.0.1:{port}")]);
+    let (shell, port) = Shell::with_ports();
     let line = format!("serve --cluster 1 --port {port} --election-timeout 100ms");
     let mut cluster = shell.start_with(Shell::with_default_signals(), &line);
     let output = cluster.prints("The cluster is ready").await;
     send(output.split_once("process ").unwrap().1.split_once(',').unwrap().0.parse().unwrap(), Signal::HUP);
     send(cluster.id(), Signal::HUP);
     cluster.prints("SIGHUP: a local cluster has no certificates").await;
-    let log = shell.directory.path().join("proofmark-data/node-1.log");
+    let log = shell.path("proofmark-data/node-1.log");
     wait_until(async || std::fs::read_to_string(&log).unwrap().contains("SIGHUP: the node has no certificates")).await;
     shell.kv("put a 1").await;
     assert_eq!(cluster.stop(Signal::TERM).await, Some(0));

@@ -100,7 +100,7 @@ fn an_automatic_lease_id_skips_those_that_clients_have_chosen() {
 
 #[tokio::test]
 async fn nesting_is_limited() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
+    let cluster = Cluster::single();
     assert_eq!(cluster.client.transact(nested(Transaction::MAX_DEPTH)).await.unwrap().revision, 2);
     let too_deep = nested(Transaction::MAX_DEPTH + 1);
     // The request of a role has one more level.
@@ -117,7 +117,7 @@ async fn nesting_is_limited() {
 
 #[tokio::test]
 async fn each_watch_gets_a_large_deletion_in_its_turn() {
-    let (cluster, keys) = (Cluster::start(Protocol::Raft, 1, |_| {}), KeyRange::prefix("k"));
+    let (cluster, keys) = (Cluster::single(), KeyRange::prefix("k"));
     for batch in 0..101 {
         let puts = (0..100).map(|key| put(format!("k{batch}/{key}"), "")).collect();
         cluster.client.transact(Transaction::new(Vec::new(), puts, Vec::new())).await.unwrap();

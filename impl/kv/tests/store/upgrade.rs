@@ -1,6 +1,6 @@
 //! A cluster of the latest release is upgraded one node at a time, while clients of both programs write.
 
-use crate::cluster::{address, assert_has, patient, wait_for, wait_until};
+use crate::cluster::{address, assert_has, patient, put, wait_for, wait_until};
 use crate::process::{Process, Shell, suggested};
 use crate::stored::unpack;
 use proofmark_core::NodeId;
@@ -236,8 +236,7 @@ impl Load {
             load.writers.spawn(async move {
                 let mut writes = 0;
                 while !stop.load(Ordering::Relaxed) {
-                    let put = |key: String| RequestOp::Put(PutRequest { key: key.into(), ..PutRequest::default() });
-                    let success = vec![put(format!("latest/{writer}")), put(format!("all/{writer}/{writes}"))];
+                    let success = vec![put(format!("latest/{writer}"), ""), put(format!("all/{writer}/{writes}"), "")];
                     client.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
                     writes += 1;
                     total.fetch_add(1, Ordering::Relaxed);

@@ -59,9 +59,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
     // A later program offers more versions and appends fields. It is accepted with version 5.
     assert_eq!(exchange(&at, &frame(b"PMRK\x01\x06\0\0more")).await[4..6], [0, 5]);
     Client::new([&at], patient()).put("a", "").await.unwrap();
-    let (mut stream, mut page) = (TcpStream::connect(&metrics).await.unwrap(), String::new());
-    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.unwrap();
-    in_time(stream.read_to_string(&mut page)).await.unwrap();
+    let page = crate::http_access::exchange(&metrics, None, "GET /metrics HTTP/1.0\r\n\r\n").await;
     assert_has(&page, &format!("proofmark_bad_connections_total {}", cases.len()));
     assert_has(&page, "proofmark_wal_sync_seconds_count");
     assert_has(&String::from_utf8(exchange(&at, &cases[0].0).await).unwrap(), "400 Bad Request");
@@ -69,8 +67,7 @@ async fn each_bad_connection_is_logged_and_counted(protocol: Protocol) {
 
 with_each_protocol!(damaged_requests_do_not_stop_a_node);
 async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
-    let mut cluster = Cluster::start(protocol, 1, |_| {});
-    cluster.leader().await;
+    let mut cluster = Cluster::ready(protocol, 1).await;
     let mut random = fastrand::Rng::with_seed(1);
     // A new member would make the node connect to a random address.
     let adds = |body: &[u8]| {
@@ -94,8 +91,7 @@ async fn damaged_requests_do_not_stop_a_node(protocol: Protocol) {
 
 #[tokio::test]
 async fn a_client_of_an_earlier_version_is_told_how_to_upgrade() {
-    let cluster = Cluster::start(Protocol::Raft, 1, |_| {});
-    cluster.leader().await;
+    let cluster = Cluster::ready(Protocol::Raft, 1).await;
     let at = cluster.nodes[&1].address();
     let mut hello = Hello::new(None, None);
     for version in 1..=3 {

@@ -22,7 +22,7 @@ struct Job {
 impl Job {
     /// Starts a script that exits with 3 once the file `end` exists.
     async fn start(user: User, shell: &Shell, options: &str) -> Self {
-        fs::write(shell.directory.path().join("job"), SCRIPT).unwrap();
+        fs::write(shell.path("job"), SCRIPT).unwrap();
         loop {
             let holder = user.start(shell, &format!("lock a {options} -- sh job"));
             wait_until(async || {
@@ -91,7 +91,7 @@ async fn they_end_before_the_next_holder_begins() {
             view_with(&cluster, "a", |view| view.waiters == 1).await;
             match signal {
                 Some(signal) => send(job.holder.id(), signal),
-                None => fs::write(shell.directory.path().join("end"), "").unwrap(),
+                None => fs::write(shell.path("end"), "").unwrap(),
             }
             next.exit().await;
             assert_eq!((next.output(), job.holder.exit().await), (String::new(), Some(code)));
@@ -202,7 +202,7 @@ async fn ctrl_z_does_not_stop_lock() {
     let (_service, shell) = Service::start().await;
     let mut job = Job::start(User::OfTheTest, &shell, "").await;
     send(job.holder.id(), Signal::TSTP);
-    fs::write(shell.directory.path().join("end"), "").unwrap();
+    fs::write(shell.path("end"), "").unwrap();
     assert_eq!(job.holder.exit().await, Some(3));
 }
 
@@ -210,7 +210,7 @@ async fn ctrl_z_does_not_stop_lock() {
 #[tokio::test]
 async fn they_end_when_the_terminal_is_closed() {
     let (cluster, shell) = start().await;
-    fs::write(shell.directory.path().join("job"), SCRIPT).unwrap();
+    fs::write(shell.path("job"), SCRIPT).unwrap();
     let mut script = Command::new("script");
     let line = format!("exec env --default-signal '{PROGRAM}' lock a --lease 1h -- sh job");
     script.args(["-qfc", &line, "/dev/null"]).env("SHELL", "/bin/sh");
@@ -225,7 +225,7 @@ async fn one_that_keeps_moving_to_new_processes_is_paused_and_killed() {
     as_each_user(async |user| {
         let (service, shell) = Service::start().await;
         compile_helper(&shell).await;
-        let hops = File::create(shell.directory.path().join("hops")).unwrap();
+        let hops = File::create(shell.path("hops")).unwrap();
         hops.set_permissions(Permissions::from_mode(0o666)).unwrap();
         let count = || hops.metadata().unwrap().len();
         let script = "./helper; echo $PPID is the keeper; exec sleep 100";
@@ -275,10 +275,11 @@ async fn without_proc_only_a_flag_lets_a_command_run() {
         return proofmark_test_support::skip("hiding /proc needs user namespaces");
     }
     let (service, shell) = Service::start().await;
-    let mut refused = shell.start_with(without_proc(), "lock a -- touch ran");
-    assert_eq!(refused.exit().await, Some(2));
-    assert_has(&refused.output(), "mount /proc, or accept the risk with --allow-escapes");
-    assert!(!shell.directory.path().join("ran").exists());
+    assert_has(
+        &shell.start_with(without_proc(), "lock a -- touch ran").finish(2).await,
+        "mount /proc, or accept the risk with --allow-escapes",
+    );
+    assert!(!shell.path("ran").exists());
 
     let start = async |options: &str| {
         let line = format!("lock a --allow-escapes {options} -- sh -c 'sleep 100 & echo $! is the child; wait'");

@@ -40,7 +40,7 @@ impl User {
 
 /// Compiles `helper.c` into the shell's directory.
 pub(super) async fn compile_helper(shell: &Shell) {
-    fs::write(shell.directory.path().join("helper.c"), include_str!("helper.c")).unwrap();
+    fs::write(shell.path("helper.c"), include_str!("helper.c")).unwrap();
     let status = Command::new("cc").args(["helper.c", "-o", "helper"]).current_dir(&shell.directory).status().await;
     assert!(status.unwrap().success());
 }
@@ -48,7 +48,7 @@ pub(super) async fn compile_helper(shell: &Shell) {
 /// Makes the helper a setuid program of a third user without privileges, which only root and nobody can run.
 async fn install_setuid_helper(shell: &Shell) {
     compile_helper(shell).await;
-    let helper = shell.directory.path().join("helper");
+    let helper = shell.path("helper");
     chown(&helper, Some(NOBODY - 1), Some(NOBODY)).unwrap();
     fs::set_permissions(helper, Permissions::from_mode(0o4750)).unwrap();
 }
@@ -61,9 +61,10 @@ fn lock(user: User, shell: &Shell, options: &str, script: &str) -> Process {
 async fn sudo_is_refused_with_the_remedy() {
     let shell = Shell::new(&[address()]);
     let ordinary = *User::all().last().unwrap();
-    let mut holder = ordinary.start(&shell, "lock a -- ./sudo true");
-    assert_eq!(holder.exit().await, Some(2));
-    assert_has(&holder.output(), "run `lock` itself under `sudo`, or accept the risk with --allow-user-change");
+    assert_has(
+        &ordinary.start(&shell, "lock a -- ./sudo true").finish(2).await,
+        "run `lock` itself under `sudo`, or accept the risk with --allow-user-change",
+    );
     assert_has(&shell.run("lock --help", 0).await, "\"no new privileges\"");
 }
 
@@ -120,9 +121,13 @@ async fn the_capability_to_change_users_needs_that_to_kill() {
     ] {
         let mut setpriv = Command::new("setpriv");
         setpriv.args([&format!("--bounding-set={dropped}"), &format!("--inh-caps={dropped}"), PROGRAM]);
-        let mut holder = shell.start_with(setpriv, &format!("lock a {options} -- grep NoNewPrivs /proc/self/status"));
-        assert_eq!(holder.exit().await, Some(code));
-        assert_has(&holder.output(), output);
+        assert_has(
+            &shell
+                .start_with(setpriv, &format!("lock a {options} -- grep NoNewPrivs /proc/self/status"))
+                .finish(code)
+                .await,
+            output,
+        );
     }
 }
 
@@ -132,7 +137,7 @@ async fn a_survivor_keeps_the_lock_held() {
     let script = format!("{OTHER} & until [ -e end ]; do sleep 0.05; done; exit 3");
     let mut holder = lock(User::Nobody, &shell, ALLOW, &script);
     let other = id_of(&holder, "other").await;
-    fs::write(shell.directory.path().join("end"), "").unwrap();
+    fs::write(shell.path("end"), "").unwrap();
     let note =
         format!("keeping the lock until the command's last process ends: no permission to signal process {other}");
     holder.prints(&note).await;
@@ -172,10 +177,10 @@ async fn a_survivor_keeps_its_fence_closed() {
     let script = format!("/proc/$PPID/exe fence f --create -- {OTHER} & until [ -e end ]; do sleep 0.05; done");
     let mut holder = lock(User::Nobody, &shell, ALLOW, &script);
     let other = id_of(&holder, "other").await;
-    fs::write(shell.directory.path().join("end"), "").unwrap();
+    fs::write(shell.path("end"), "").unwrap();
     holder.prints("keeping the lock").await;
 
-    let fence = File::open(shell.directory.path().join("f")).unwrap();
+    let fence = File::open(shell.path("f")).unwrap();
     let is_closed = fence.try_lock().is_err();
     send(other, Signal::KILL);
     assert!(is_closed, "the fence is open while its command runs");

@@ -31,7 +31,7 @@ impl Changing {
         let limits = Limits { history_bytes, ..Limits::default() };
         store.apply(&Command::Configure { founders: Arc::default(), incarnation: 1, limits }).unwrap();
         let mut changing = Self { store, past: BTreeMap::new(), rng: Rng::with_seed(seed) };
-        let success = (0..KEYS).map(|number| put(key(number))).collect();
+        let success = (0..KEYS).map(|number| put(key(number), "")).collect();
         changing.write(Request::Txn(TxnRequest { success, ..TxnRequest::default() }));
         changing
     }

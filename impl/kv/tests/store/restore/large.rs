@@ -1,7 +1,7 @@
 //! Snapshot files that are large, or too large for the memory.
 
 use crate::cluster::{address, assert_has, without_attempt_timeout};
-use crate::process::Shell;
+use crate::process::{Process, Shell};
 use procfs::FromRead;
 use procfs::process::Status;
 use proofmark_impl::kv::Client;
@@ -40,7 +40,7 @@ impl SparseFile {
     fn create(shell: &Shell) -> Self {
         let mut zeros = crc32fast::Hasher::new();
         zeros.update(&vec![0; MIB as usize]);
-        let file = File::create(shell.directory.path().join("backup")).unwrap();
+        let file = File::create(shell.path("backup")).unwrap();
         Self { file, checksum: crc32fast::Hasher::new(), zeros }
     }
 
@@ -63,18 +63,16 @@ async fn a_restore_without_enough_memory_is_refused_before_it_writes_anything() 
     let limit = "ulimit -v 500000";
     let mut node =
         shell.start_after(limit, &format!("serve --id 1 --peers 1={} --shards 32 --restore backup --init", address()));
-    assert_eq!(node.exit().await, Some(2), "{}", node.output());
-    assert_has(&node.output(), "backup: the snapshot needs about 769 MiB of memory, but only ");
+    assert_has(&node.finish(2).await, "backup: the snapshot needs about 769 MiB of memory, but only ");
     assert_has(&node.output(), "raise `ulimit -v`");
-    assert!(!shell.directory.path().join("proofmark-data").exists());
+    assert!(!shell.path("proofmark-data").exists());
 }
 
 #[tokio::test]
 async fn a_snapshot_above_3_gib_is_restored_within_the_estimated_memory() {
     needs_deep!("a restore of 3 GiB");
     let keys = 3_104;
-    let at = address();
-    let shell = Shell::new(std::slice::from_ref(&at));
+    let (shell, at) = Shell::with_address();
     write_backup(&shell, keys);
     let mut status = shell.start_after("ulimit -v 1000000", "kv snapshot status backup");
     assert_eq!((status.exit().await, status.output()), (Some(0), "backup has 3104 keys at revision 2\n".to_owned()));
@@ -84,24 +82,11 @@ async fn a_snapshot_above_3_gib_is_restored_within_the_estimated_memory() {
     // The preparation has ended before its memory could be read, so a limit on its address space takes that place.
     let limit = format!("ulimit -v {}", (3 * keys * MIB + (2 << 30)) >> 10);
     let mut init = shell.start_after(&limit, &format!("{serve} --restore backup --init"));
-    let prepared = async {
-        while !init.output().contains("prepared ") {
-            assert!(!init.output().contains("error: "), "{}", init.output());
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_mins(15), prepared).await.unwrap();
+    wait_long_for(&init, "prepared ").await;
     assert_eq!(init.exit().await, Some(0));
     for start in ["first start", "second start"] {
         let mut node = shell.start(&serve);
-        // Writing and reading 3 GiB can take minutes.
-        let started = async {
-            while !node.output().contains("listening on") {
-                assert!(!node.output().contains("error: "), "{}", node.output());
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
-        };
-        tokio::time::timeout(Duration::from_mins(15), started).await.unwrap();
+        wait_long_for(&node, "listening on").await;
         let peak = Status::from_file(format!("/proc/{}/status", node.id())).unwrap().vmhwm.unwrap() << 10;
         println!("{start}: {} MiB", peak / MIB);
         assert!(peak <= 3 * keys * MIB + (256 << 20), "{peak} bytes");
@@ -110,6 +95,17 @@ async fn a_snapshot_above_3_gib_is_restored_within_the_estimated_memory() {
         }
         node.stop(Signal::KILL).await;
     }
+}
+
+/// Waits for a text in the output. Writing and reading 3 GiB can take minutes.
+async fn wait_long_for(process: &Process, text: &str) {
+    let printed = async {
+        while !process.output().contains(text) {
+            assert!(!process.output().contains("error: "), "{}", process.output());
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(15), printed).await.unwrap();
 }
 
 const SHARDS: u64 = 32;

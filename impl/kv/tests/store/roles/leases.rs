@@ -1,8 +1,7 @@
 //! The rights that depend on the state of the store: those to leases, and to the data of locks.
 
-use super::{assert_denied, client, cluster, roles};
-use crate::cluster::Cluster;
-use crate::tls::{Authority, tls};
+use super::{assert_denied, roles, start};
+use crate::tls::Authority;
 use proofmark_impl::kv::{
     KeyRange, Op, Protocol, PutRequest, Rejection, Request, RequestOp, Response, Right, Roles, TxnRequest,
 };
@@ -13,10 +12,9 @@ const HOUR: Duration = Duration::from_hours(1);
 
 with_each_protocol!(a_revocation_never_deletes_a_key_that_is_attached_meanwhile);
 async fn a_revocation_never_deletes_a_key_that_is_attached_meanwhile(protocol: Protocol) {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, protocol, 3, true);
+    let (authority, cluster) = start(protocol, 3);
     let leader = cluster.nodes[&cluster.leader().await].address();
-    let (a, b) = (client(&authority, "a", leader), client(&authority, "b", leader));
+    let (a, b) = (authority.client("a", leader), authority.client("b", leader));
     for round in 0..40 {
         let lease = b.lease_grant(HOUR).await.unwrap().id;
         let key = format!("b/{round}");
@@ -38,9 +36,8 @@ async fn a_revocation_never_deletes_a_key_that_is_attached_meanwhile(protocol: P
 
 #[tokio::test]
 async fn many_revocations_and_writes_at_once_all_get_their_answers() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 3, true);
-    let a = client(&authority, "a", cluster.nodes[&cluster.leader().await].address());
+    let (authority, cluster) = start(Protocol::Raft, 3);
+    let a = authority.client("a", cluster.nodes[&cluster.leader().await].address());
     let mut tasks = tokio::task::JoinSet::new();
     for number in 0..100 {
         let a = a.clone();
@@ -58,9 +55,8 @@ async fn many_revocations_and_writes_at_once_all_get_their_answers() {
 
 #[tokio::test]
 async fn a_role_cannot_replace_the_empty_lease_of_another_by_a_shorter_one() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 1, true);
-    let [a, b] = ["a", "b"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
+    let (authority, cluster) = start(Protocol::Raft, 1);
+    let [a, b] = ["a", "b"].map(|name| authority.client(name, cluster.nodes[&1].address()));
     let grant = |id| Request::LeaseGrantId { id, ttl_ms: 3_600_000 };
     // The store's counter is about to reach the ID that the operator chooses.
     let chosen = cluster.client.lease_grant(HOUR).await.unwrap().id + 5;
@@ -83,9 +79,8 @@ async fn a_role_cannot_replace_the_empty_lease_of_another_by_a_shorter_one() {
 
 #[tokio::test]
 async fn a_role_neither_renews_nor_joins_a_lease_that_has_a_key_of_another() {
-    let authority = Authority::new();
-    let cluster = cluster(&authority, Protocol::Raft, 1, true);
-    let [a, b] = ["a", "b"].map(|name| client(&authority, name, cluster.nodes[&1].address()));
+    let (authority, cluster) = start(Protocol::Raft, 1);
+    let [a, b] = ["a", "b"].map(|name| authority.client(name, cluster.nodes[&1].address()));
     let lease = b.lease_grant(HOUR).await.unwrap().id;
     b.lease_keep_alive(lease).await.unwrap();
     b.put_with_lease("b/1", "", lease).await.unwrap();
@@ -122,12 +117,8 @@ async fn a_role_neither_renews_nor_joins_a_lease_that_has_a_key_of_another() {
 async fn a_holder_that_has_lost_its_right_can_release_its_lock_but_not_write_its_data() {
     for shards in [None, Some(2)] {
         let authority = Authority::new();
-        let cluster = Cluster::start(Protocol::Raft, 1, |node| {
-            node.network.tls = Some(tls(&authority.issue("node-1")));
-            node.roles = Some(roles());
-            node.shards = shards;
-        });
-        let a = client(&authority, "a", cluster.nodes[&1].address());
+        let cluster = authority.cluster(Protocol::Raft, 1, |node| (node.roles, node.shards) = (Some(roles()), shards));
+        let a = authority.client("a", cluster.nodes[&1].address());
         let call = async |request| a.call(Request::Lock(request)).await;
         let opened = call(locks::Request::Open { nonce: 1, lease_ms: 3_600_000 }).await.unwrap();
         let Response::Lock(locks::Response::Opened(session)) = opened else { panic!("{opened:?}") };

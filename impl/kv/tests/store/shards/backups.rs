@@ -2,11 +2,11 @@
 
 use super::{fill, put, read_all, sharded};
 use crate::cluster::{Cluster, assert_has, patient, wait_until};
+use crate::restore::sequencer;
 use proofmark_impl::kv::{
     Backup, Client, Compare, CompareResult, CompareTarget, KeyRange, KeyValue, Protocol, Rejection, ServeOptions,
     Start, TxnRequest,
 };
-use proofmark_impl::locks::client as locks;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -29,19 +29,6 @@ async fn transfer(client: Client, seed: u64, commits: Arc<AtomicU64>) {
         }
         commits.fetch_add(client.txn(txn).await.is_ok_and(|txn| txn.succeeded).into(), Ordering::Relaxed);
     }
-}
-
-async fn sequencer(cluster: &Cluster) -> u64 {
-    sequencer_at(cluster.nodes[&1].address()).await
-}
-
-/// Takes a lock, and returns its sequencer.
-pub(super) async fn sequencer_at(address: &str) -> u64 {
-    let mut options = locks::Options::default();
-    options.lease = Duration::from_hours(1);
-    options.network = patient();
-    let client = locks::Client::connect([address], options).await.unwrap();
-    client.lock(format!("lock-{}", fastrand::u64(..)).as_str()).await.unwrap().sequencer()
 }
 
 pub(super) fn restore(file: &[u8], nodes: u16, shards: Option<u16>, change: impl Fn(&mut ServeOptions)) -> Cluster {

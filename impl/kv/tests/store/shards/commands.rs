@@ -2,9 +2,7 @@
 
 use super::{fill, placement_with, sharded};
 use crate::cluster::{Cluster, address, assert_has, wait_for, wait_until};
-use crate::operations::healthy;
 use crate::process::{PROGRAM, Process, Shell, send, suggested};
-use proofmark_impl::kv::Protocol;
 use proofmark_impl::kv::shards::shard_of;
 use proofmark_test_support::reserve_ports;
 use rustix::process::Signal;
@@ -18,8 +16,8 @@ struct Terminal(Shell);
 impl Terminal {
     fn new(endpoints: &[String]) -> Self {
         let shell = Shell::new(endpoints);
-        std::os::unix::fs::symlink(PROGRAM, shell.directory.path().join("proofmark-kv")).unwrap();
-        std::os::unix::fs::symlink(Path::new(ROOT).join("impl"), shell.directory.path().join("impl")).unwrap();
+        std::os::unix::fs::symlink(PROGRAM, shell.path("proofmark-kv")).unwrap();
+        std::os::unix::fs::symlink(Path::new(ROOT).join("impl"), shell.path("impl")).unwrap();
         Self(shell)
     }
 
@@ -38,9 +36,7 @@ impl Terminal {
 
     /// Returns the number of committed transfers, once they have begun.
     fn commits(&self) -> Option<usize> {
-        fs::read_to_string(self.0.directory.path().join("transfers.log"))
-            .ok()
-            .map(|log| log.matches("committed").count())
+        fs::read_to_string(self.0.path("transfers.log")).ok().map(|log| log.matches("committed").count())
     }
 }
 
@@ -96,7 +92,7 @@ async fn the_guide_works_as_written() {
 async fn commands_work_or_say_why_not() {
     let shards = (4..9).find(|&shards| shard_of(b"a", shards) != shard_of(b"b", shards)).unwrap();
     let cluster = sharded(1, shards, |options| options.limits.quota_bytes = 200_000);
-    let shell = Shell::new(&[cluster.nodes[&1].address().to_owned()]);
+    let shell = cluster.shell();
     let large = format!("kv txn --then 'put a 9' --then 'put b {0}' --then 'put b {0}'", "x".repeat(110_000));
     for (line, code, output) in [
         ("kv get a", 1, "the key does not exist\n"),
@@ -138,7 +134,7 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
     needs_deep!("the timeouts of a shard without a quorum");
     let mut cluster = sharded(5, 8, |_| {});
     let shell = Shell::new(&cluster.nodes.values().map(|node| node.address().to_owned()).collect::<Vec<_>>());
-    healthy(&shell).await;
+    shell.healthy().await;
     let status = shell.kv("status --shards").await;
     assert_has(&status, "(raft-shards-8)");
     assert_has(&status, "shards: 8, with a leader: 8, moving: 0\nSHARD  LEADER");
@@ -162,7 +158,7 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
     for node in stopped {
         cluster.node(node.0).resume();
     }
-    healthy(&shell).await;
+    shell.healthy().await;
     shell.run(&format!("kv get {kept_key} --timeout 40s"), 1).await;
 }
 
@@ -170,11 +166,10 @@ async fn a_transaction_aborts_and_status_says_why_while_a_shard_has_no_quorum() 
 async fn settings_that_do_not_fit_are_refused() {
     let at = address();
     let (shell, serve) = (Shell::new(std::slice::from_ref(&at)), format!("serve --id 1 --peers 1={at}"));
-    fs::write(shell.directory.path().join("four.toml"), "shards = 4\ndomain = \"rack-1\"\nremove-dead-after = \"1m\"")
-        .unwrap();
+    fs::write(shell.path("four.toml"), "shards = 4\ndomain = \"rack-1\"\nremove-dead-after = \"1m\"").unwrap();
     for flags in ["--data-dir plain", "--data-dir sharded --config four.toml"] {
         let mut node = shell.start(&format!("{serve} {flags} --election-timeout 200ms"));
-        healthy(&shell).await;
+        shell.healthy().await;
         wait_until(async || shell.kv("status").await.contains("rack-1") == flags.contains("sharded")).await;
         node.stop(Signal::TERM).await;
     }
@@ -193,7 +188,7 @@ async fn settings_that_do_not_fit_are_refused() {
     ] {
         assert_has(&shell.run(&line.replace('@', &serve), 2).await, cause);
     }
-    let plain = Cluster::start(Protocol::Raft, 1, |_| {});
+    let plain = Cluster::single();
     let status = format!("kv status --shards --endpoints {}", plain.nodes[&1].address());
     assert_has(&shell.run(&status, 2).await, "this store has no shards");
 }

@@ -1,11 +1,11 @@
 //! Snapshots from the directories of the nodes that have survived.
 
-use super::backups::{restore, sequencer_at};
+use super::backups::restore;
 use super::{fill, placement_with, put, read_all};
 use crate::cluster::{address, assert_has, patient, wait_until};
 use crate::init::changes;
-use crate::operations::healthy;
-use crate::process::Shell;
+use crate::process::{Shell, kill_all};
+use crate::restore::sequencer_at;
 use proofmark_impl::kv::shards::shard_of;
 use proofmark_impl::kv::{Client, KeyValue, Start, TxnRequest};
 use rustix::process::Signal;
@@ -32,7 +32,7 @@ impl Restored {
             .kv(&format!("snapshot save {name} {flag} --format json --from {}", directories.join(" --from ")))
             .await;
         let json: Value = serde_json::from_str(output.lines().find(|line| line.starts_with('{')).unwrap()).unwrap();
-        let cluster = restore(&fs::read(shell.directory.path().join(name)).unwrap(), 1, Some(SHARDS), |options| {
+        let cluster = restore(&fs::read(shell.path(name)).unwrap(), 1, Some(SHARDS), |options| {
             if let (Start::Restore(backup), true) = (&mut options.start, accepts_loss) {
                 backup.accept_missing_shards();
             }
@@ -46,7 +46,7 @@ impl Restored {
             shards: json["shards"].as_array().unwrap().clone(),
             fixed: read_all(&cluster.client, "key/").await,
             counters: (0..WRITERS).map(|writer| keys_of(writer).map(value)).collect(),
-            sequencer: sequencer_at(cluster.nodes[&1].address()).await,
+            sequencer: sequencer_at([cluster.nodes[&1].address()]).await,
         }
     }
 
@@ -84,28 +84,24 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     {
         client.put(key, vec![7; 600_000]).await.unwrap();
     }
-    let (fixed, sequencer) = (read_all(&client, "key/").await, sequencer_at(&addresses[0]).await);
-    healthy(&shell).await;
+    let (fixed, sequencer) = (read_all(&client, "key/").await, sequencer_at([addresses[0].as_str()]).await);
+    shell.healthy().await;
     let placement = placement_with(&client, |_| true).await.shards;
     assert_has(&shell.run("kv snapshot save running --from data", 74).await, "node-1 is in use");
 
     let acknowledged = Arc::new([const { AtomicU64::new(0) }; WRITERS]);
     let load: JoinSet<_> = (0..WRITERS).map(|writer| count(client.clone(), writer, acknowledged.clone())).collect();
     wait_until(async || acknowledged.iter().all(|number| number.load(Ordering::Relaxed) >= 20)).await;
-    for node in &mut nodes[3..] {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut nodes[3..]).await;
     wait_until(async || {
         let mut backup = shell.start("kv snapshot save online --timeout 2s");
         backup.exit().await != Some(0) && backup.output().contains("kv snapshot save FILE --from DIR")
     })
     .await;
-    for node in &mut nodes[..3] {
-        node.stop(Signal::KILL).await;
-    }
+    kill_all(&mut nodes[..3]).await;
     drop(load);
     let acknowledged = acknowledged.each_ref().map(|number| number.load(Ordering::Relaxed));
-    let before = changes(&shell.directory.path().join("data"));
+    let before = changes(&shell.path("data"));
 
     let all = Restored::from(&shell, "all", &["data"], false).await;
     assert!(all.fixed == fixed && all.sequencer > sequencer);
@@ -136,7 +132,7 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     let lost: Vec<_> = lost.map(|(shard, _)| shard.to_string()).collect();
     let refusal = shell.run("kv snapshot save text --from data/node-1", 2).await;
     assert_has(&refusal, &format!("would lack all keys of {} of {SHARDS} shards: {}\n", lost.len(), lost.join(", ")));
-    assert!(refusal.contains("has survived: 2, 3, 4, 5") && !shell.directory.path().join("text").exists());
+    assert!(refusal.contains("has survived: 2, 3, 4, 5") && !shell.path("text").exists());
     let text = shell.kv("snapshot save text --from data/node-1 --accept-missing-shards").await;
     assert_has(&text, &format!("but LACKS {} of {SHARDS} shards", lost.len()));
     assert_has(&text, &format!("LACKS ALL KEYS OF {} OF {SHARDS} SHARDS: {}\n", lost.len(), lost.join(", ")));
@@ -151,9 +147,9 @@ async fn the_survivors_of_five_nodes_give_what_they_have_and_say_what_is_lost() 
     assert!(!shell.kv("snapshot status three").await.contains("LACKS"));
     let serve = format!("serve --id 1 --peers 1={} --data-dir new --init --restore text --log-level off", address());
     assert_has(&shell.run(&serve, 2).await, "accept their loss with --accept-missing-shards");
-    assert!(!shell.directory.path().join("new").exists());
+    assert!(!shell.path("new").exists());
     assert_has(&shell.run(&format!("{serve} --accept-missing-shards"), 0).await, &warning);
-    assert_eq!(changes(&shell.directory.path().join("data")), before);
+    assert_eq!(changes(&shell.path("data")), before);
 }
 
 #[tokio::test]
@@ -165,7 +161,7 @@ async fn a_directory_that_a_survivor_proves_outdated_counts_for_no_majority() {
     for copy in ["earlier", "latest"] {
         let mut nodes = [1, 2, 3].map(|id| shell.start(&serve(id, "data")));
         shell.kv(&format!("put {copy} 1")).await;
-        healthy(&shell).await;
+        shell.healthy().await;
         // Node 1 stops last, and stores what it has seen of the others.
         for node in nodes.iter_mut().rev() {
             node.stop(Signal::TERM).await;
