@@ -1,6 +1,7 @@
 //! The calls of operators on `Handle`, with TCP and real disks. A busy machine can cause an election at any time, so
 //! the tests ask again as an operator would.
 
+use crate::support::{in_time, wait_for};
 use proofmark_core::{Core, NodeId};
 use proofmark_impl::drive::{
     self, AdminError, ClusterId, Driver, Handle, Identity, NodeRole, NodeStatus, Options, Storage, Tcp, TcpOptions,
@@ -17,19 +18,19 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 type RaftNode = Node<Raft<Entry<u64>>, Maximum>;
 type PaxosNode = Node<Paxos<Entry<u64>>, Maximum>;
 
 #[tokio::test]
 async fn raft_nodes_find_each_other_after_all_founders_are_replaced() {
-    in_time(replace_all_founders(Cluster::<RaftNode>::start(3, raft_config).await)).await;
+    replace_all_founders(Cluster::<RaftNode>::start(3, raft_config).await).await;
 }
 
 #[tokio::test]
 async fn paxos_nodes_find_each_other_after_all_founders_are_replaced() {
-    in_time(replace_all_founders(Cluster::<PaxosNode>::start(3, paxos_config).await)).await;
+    replace_all_founders(Cluster::<PaxosNode>::start(3, paxos_config).await).await;
 }
 
 /// The new nodes are configured with no address but their own. Node 4 has that of node 3.
@@ -63,12 +64,12 @@ async fn replace_all_founders(mut cluster: Cluster<impl Tested>) {
 
 #[tokio::test]
 async fn a_raft_server_changes_members_with_configured_addresses() {
-    in_time(replace_one(Cluster::<Server<Raft<Proposal<u64>>, Maximum>>::start(3, raft_config).await)).await;
+    replace_one(Cluster::<Server<Raft<Proposal<u64>>, Maximum>>::start(3, raft_config).await).await;
 }
 
 #[tokio::test]
 async fn a_paxos_server_changes_members_with_configured_addresses() {
-    in_time(replace_one(Cluster::<Server<Paxos<Proposal<u64>>, Maximum>>::start(3, paxos_config).await)).await;
+    replace_one(Cluster::<Server<Paxos<Proposal<u64>>, Maximum>>::start(3, paxos_config).await).await;
 }
 
 async fn replace_one(mut cluster: Cluster<impl Tested>) {
@@ -93,118 +94,102 @@ async fn replace_one(mut cluster: Cluster<impl Tested>) {
 
 #[tokio::test]
 async fn a_learner_is_promoted_only_on_request() {
-    in_time(async {
-        let mut cluster = Cluster::<RaftNode>::start(1, raft_config).await;
-        let address = cluster.join(2).await;
-        assert_eq!(cluster.wait_for(2, |_| true).await.role, NodeRole::NonMember);
-        cluster.ask(async |node| node.add_learner(NodeId(2), &address).await).await;
-        cluster.wait_for(2, |status| status.role == NodeRole::Learner && status.log.is_settled).await;
-        cluster.refuses("node 2 is not a voter", async |node| node.transfer_leadership(NodeId(2)).await).await;
+    let mut cluster = Cluster::<RaftNode>::start(1, raft_config).await;
+    let address = cluster.join(2).await;
+    assert_eq!(cluster.wait_for(2, |_| true).await.role, NodeRole::NonMember);
+    cluster.ask(async |node| node.add_learner(NodeId(2), &address).await).await;
+    cluster.wait_for(2, |status| status.role == NodeRole::Learner && status.log.is_settled).await;
+    cluster.refuses("node 2 is not a voter", async |node| node.transfer_leadership(NodeId(2)).await).await;
 
-        cluster.ask(async |node| node.add_voter(NodeId(2), &address).await).await;
-        cluster.ask(async |node| node.transfer_leadership(NodeId(2)).await).await;
-        let status = cluster.wait_for(1, |status| status.role == NodeRole::Follower).await;
-        assert!(status.log.term > 1 && status.log.learners.is_empty());
-    })
-    .await;
+    cluster.ask(async |node| node.add_voter(NodeId(2), &address).await).await;
+    cluster.ask(async |node| node.transfer_leadership(NodeId(2)).await).await;
+    let status = cluster.wait_for(1, |status| status.role == NodeRole::Follower).await;
+    assert!(status.log.term > 1 && status.log.learners.is_empty());
 }
 
 #[tokio::test]
 async fn a_refusal_gives_its_reason() {
-    in_time(async {
-        let mut cluster = Cluster::<RaftNode>::start(3, raft_config).await;
-        let address = cluster.address(1);
-        cluster.refuses("the node is not the leader; ask node", async |node| node.remove_member(NodeId(9)).await).await;
-        cluster.refuses("node 9 is not a member", async |node| node.remove_member(NodeId(9)).await).await;
-        cluster.refuses("HOST:PORT", async |node| node.add_voter(NodeId(4), "nowhere").await).await;
-        cluster.refuses("node 1 has the address", async |node| node.add_voter(NodeId(4), &address).await).await;
-        cluster.refuses("node 1 has the address", async |node| node.add_voter(NodeId(1), "127.0.0.1:1").await).await;
-        cluster.refuses("cannot become a learner", async |node| node.add_learner(NodeId(1), &address).await).await;
-        let remove_itself = async |node: &Handle<_>| node.remove_member(node.status().await.unwrap().id).await;
-        cluster.refuses("transfer the leadership first", remove_itself).await;
+    let mut cluster = Cluster::<RaftNode>::start(3, raft_config).await;
+    let address = cluster.address(1);
+    cluster.refuses("the node is not the leader; ask node", async |node| node.remove_member(NodeId(9)).await).await;
+    cluster.refuses("node 9 is not a member", async |node| node.remove_member(NodeId(9)).await).await;
+    cluster.refuses("HOST:PORT", async |node| node.add_voter(NodeId(4), "nowhere").await).await;
+    cluster.refuses("node 1 has the address", async |node| node.add_voter(NodeId(4), &address).await).await;
+    cluster.refuses("node 1 has the address", async |node| node.add_voter(NodeId(1), "127.0.0.1:1").await).await;
+    cluster.refuses("cannot become a learner", async |node| node.add_learner(NodeId(1), &address).await).await;
+    let remove_itself = async |node: &Handle<_>| node.remove_member(node.status().await.unwrap().id).await;
+    cluster.refuses("transfer the leadership first", remove_itself).await;
 
-        let stopped = cluster.running[&3].handle.clone();
-        cluster.stop(3).await;
-        assert_eq!(stopped.status().await, None);
-        assert_eq!(stopped.remove_member(NodeId(1)).await, Err(AdminError::Unknown));
-        sleep(SEEMS_DOWN).await;
-        cluster.refuses("node 3 is down", async |node| node.transfer_leadership(NodeId(3)).await).await;
-        let remove_other =
-            async |node: &Handle<_>| node.remove_member(NodeId(3 - node.status().await.unwrap().id.0)).await;
-        cluster.refuses("it needs 2 of 2 voters", remove_other).await;
-    })
-    .await;
+    let stopped = cluster.running[&3].handle.clone();
+    cluster.stop(3).await;
+    assert_eq!(stopped.status().await, None);
+    assert_eq!(stopped.remove_member(NodeId(1)).await, Err(AdminError::Unknown));
+    sleep(SEEMS_DOWN).await;
+    cluster.refuses("node 3 is down", async |node| node.transfer_leadership(NodeId(3)).await).await;
+    let remove_other = async |node: &Handle<_>| node.remove_member(NodeId(3 - node.status().await.unwrap().id.0)).await;
+    cluster.refuses("it needs 2 of 2 voters", remove_other).await;
 }
 
 #[tokio::test]
 async fn a_voter_that_never_starts_holds_up_only_its_caller() {
-    in_time(async {
-        let mut cluster = Cluster::<RaftNode>::start(1, raft_config).await;
-        let node = cluster.running[&1].handle.clone();
-        let address = cluster.address(2);
-        cluster.raise(1).await;
-        {
-            let adding = pin!(node.add_voter(NodeId(2), address));
-            let is_learner = |status: &NodeStatus| status.log.is_settled && status.log.learners.contains(&NodeId(2));
-            tokio::select! {
-                result = adding => panic!("the call has ended without the node: {result:?}"),
-                () = async {
-                    cluster.wait_for(1, is_learner).await;
-                    assert_eq!(node.remove_member(NodeId(2)).await, Err(AdminError::InProgress));
-                } => {}
-            }
+    let mut cluster = Cluster::<RaftNode>::start(1, raft_config).await;
+    let node = cluster.running[&1].handle.clone();
+    let address = cluster.address(2);
+    cluster.raise(1).await;
+    {
+        let adding = pin!(node.add_voter(NodeId(2), address));
+        let is_learner = |status: &NodeStatus| status.log.is_settled && status.log.learners.contains(&NodeId(2));
+        tokio::select! {
+            result = in_time(adding) => panic!("the call has ended without the node: {result:?}"),
+            () = async {
+                cluster.wait_for(1, is_learner).await;
+                assert_eq!(node.remove_member(NodeId(2)).await, Err(AdminError::InProgress));
+            } => {}
         }
-        assert_eq!(cluster.raise(2).await, 2);
-        cluster.ask(async |node| node.remove_member(NodeId(2)).await).await;
-        assert!(cluster.wait_for(1, |_| true).await.log.learners.is_empty());
-    })
-    .await;
+    }
+    assert_eq!(cluster.raise(2).await, 2);
+    cluster.ask(async |node| node.remove_member(NodeId(2)).await).await;
+    assert!(cluster.wait_for(1, |_| true).await.log.learners.is_empty());
 }
 
 #[tokio::test]
 async fn the_next_leader_completes_a_change() {
-    in_time(async {
-        let mut cluster = Cluster::<PaxosNode>::start(3, paxos_config).await;
-        let address = cluster.address(4);
-        tokio::select! {
-            () = cluster.ask(async |node| node.add_voter(NodeId(4), &address).await) => panic!("node 4 is not running"),
-            _ = cluster.wait_for(1, |status| status.log.learners.contains(&NodeId(4))) => {}
-        }
-        let leader = cluster.wait_for(1, |status| status.log.leader.is_some()).await.log.leader.unwrap();
-        cluster.stop(leader.0).await;
-        cluster.join(4).await;
-        cluster.wait_for(4, |status| status.log.is_settled && status.log.voters.contains(&NodeId(4))).await;
-    })
-    .await;
+    let mut cluster = Cluster::<PaxosNode>::start(3, paxos_config).await;
+    let address = cluster.address(4);
+    tokio::select! {
+        () = cluster.ask(async |node| node.add_voter(NodeId(4), &address).await) => panic!("node 4 is not running"),
+        _ = cluster.wait_for(1, |status| status.log.learners.contains(&NodeId(4))) => {}
+    }
+    let leader = cluster.wait_for(1, |status| status.log.leader.is_some()).await.log.leader.unwrap();
+    cluster.stop(leader.0).await;
+    cluster.join(4).await;
+    cluster.wait_for(4, |status| status.log.is_settled && status.log.voters.contains(&NodeId(4))).await;
 }
 
 /// The leader chooses values alone, but each change needs a new ballot, and so promises of all voters.
 #[tokio::test]
 async fn paxos_refuses_a_change_without_a_prepare_quorum() {
-    in_time(async {
-        let mut cluster = Cluster::<PaxosNode>::start(3, |id, founders| {
-            let mut config = paxos_config(id, founders);
-            config.log.members = config.log.members.with_accept_quorum(1);
-            // No election can succeed below, so none may begin.
-            config.log.pre_vote = false;
-            if id != NodeId(1) {
-                config.log.election.least = PATIENCE;
-                config.log.election.most = 2 * PATIENCE;
-            }
-            config
-        })
-        .await;
-        cluster.raise(1).await;
-        cluster.stop(3).await;
-        sleep(SEEMS_DOWN).await;
-        let address = cluster.address(4);
-        cluster.refuses("it needs 3 of 3 voters", async |node| node.add_learner(NodeId(4), &address).await).await;
-        assert_eq!(cluster.raise(2).await, 2);
-
-        cluster.ask(async |node| node.remove_member(NodeId(3)).await).await;
-        assert_eq!(cluster.raise(3).await, 3);
+    let mut cluster = Cluster::<PaxosNode>::start(3, |id, founders| {
+        let mut config = paxos_config(id, founders);
+        config.log.members = config.log.members.with_accept_quorum(1);
+        // No election can succeed below, so none may begin.
+        config.log.pre_vote = false;
+        if id != NodeId(1) {
+            config.log.election.least = PATIENCE;
+            config.log.election.most = 2 * PATIENCE;
+        }
+        config
     })
     .await;
+    cluster.raise(1).await;
+    cluster.stop(3).await;
+    sleep(SEEMS_DOWN).await;
+    let address = cluster.address(4);
+    cluster.refuses("it needs 3 of 3 voters", async |node| node.add_learner(NodeId(4), &address).await).await;
+    assert_eq!(cluster.raise(2).await, 2);
+
+    cluster.ask(async |node| node.remove_member(NodeId(3)).await).await;
+    assert_eq!(cluster.raise(3).await, 3);
 }
 
 #[test]
@@ -212,7 +197,7 @@ fn a_node_gives_the_driver_the_settings_and_the_timers_of_its_log() {
     let config = paxos_config(NodeId(1), vec![NodeId(1), NodeId(2)]);
     let (mut node, _) = PaxosNode::recover(&config, &[]);
     assert_eq!(node.fingerprint(), Some(config.log.fingerprint()));
-    assert_eq!(node.postpone_timeouts(&[NodeId(2)].into(), POLL), [paxos::Timer::Election]);
+    assert_eq!(node.postpone_timeouts(&[NodeId(2)].into(), SEEMS_DOWN), [paxos::Timer::Election]);
 }
 
 /// The greatest number so far. Its commands are safe to repeat.
@@ -315,7 +300,7 @@ impl<S: Tested> Cluster<S> {
     async fn stop(&mut self, id: u16) {
         let Running { stop, task, .. } = self.running.remove(&id).unwrap();
         drop(stop);
-        task.await.unwrap().unwrap();
+        in_time(task).await.unwrap().unwrap();
     }
 
     /// Removes and stops a node, which may have to hand over to a successor first.
@@ -332,56 +317,30 @@ impl<S: Tested> Cluster<S> {
 
     /// Executes a command, and returns the maximum.
     async fn raise(&self, number: u64) -> u64 {
-        loop {
-            for node in self.running.values() {
-                if let Ok(maximum) = node.handle.call(number).await {
-                    return maximum;
-                }
-            }
-            sleep(POLL).await;
-        }
+        self.ask_until(async |node| node.call(number).await.ok()).await
     }
 
     /// Asks the nodes in turn until a call succeeds.
     async fn ask(&self, call: impl AsyncFn(&Handle<S>) -> Result<(), AdminError>) {
-        self.ask_until(call, Result::is_ok).await;
+        self.ask_until(async |node| call(node).await.ok()).await;
     }
 
     /// Asks the nodes in turn until one refuses a call for this reason. None may accept it.
     async fn refuses(&self, reason: &str, call: impl AsyncFn(&Handle<S>) -> Result<(), AdminError>) {
-        self.ask_until(call, |result| result.as_ref().expect_err(reason).to_string().contains(reason)).await;
+        self.ask_until(async |node| call(node).await.expect_err(reason).to_string().contains(reason).then_some(()))
+            .await;
     }
 
-    async fn ask_until(
-        &self,
-        call: impl AsyncFn(&Handle<S>) -> Result<(), AdminError>,
-        is_expected: impl Fn(&Result<(), AdminError>) -> bool,
-    ) {
-        loop {
-            for node in self.running.values() {
-                if is_expected(&call(&node.handle).await) {
-                    return;
-                }
-            }
-            sleep(POLL).await;
-        }
+    async fn ask_until<T>(&self, attempt: impl AsyncFn(&Handle<S>) -> Option<T>) -> T {
+        let mut nodes = self.running.values().cycle();
+        wait_for(async || attempt(&nodes.next().unwrap().handle).await).await
     }
 
     async fn wait_for(&self, id: u16, holds: impl Fn(&NodeStatus) -> bool) -> NodeStatus {
-        loop {
-            let status = self.running[&id].handle.status().await.expect("the node is running");
-            if holds(&status) {
-                return status;
-            }
-            sleep(POLL).await;
-        }
+        let node = &self.running[&id].handle;
+        wait_for(async || Some(node.status().await.expect("the node is running")).filter(&holds)).await
     }
 }
 
-async fn in_time(test: impl Future<Output = ()>) {
-    timeout(PATIENCE, Box::pin(test)).await.expect("the cluster makes progress");
-}
-
-const POLL: Duration = Duration::from_millis(20);
 /// More than the silence after which the driver takes a peer to be down.
 const SEEMS_DOWN: Duration = Duration::from_millis(800);

@@ -1,5 +1,6 @@
 //! Servers that write snapshots by themselves, and whose driver also takes checkpoints.
 
+use crate::support::Sum;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
 use proofmark_impl::paxos::{self, Paxos};
 use proofmark_impl::raft::{self, Bytes, Membership, Raft, Record, Timer};
@@ -7,19 +8,6 @@ use proofmark_impl::replicated::{Config, Operation, Proposal, ReplicatedLog, Ser
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Sum(u64);
-
-impl StateMachine for Sum {
-    type Command = u64;
-    type Output = u64;
-
-    fn apply(&mut self, number: &u64) -> u64 {
-        self.0 += number;
-        self.0
-    }
-}
 
 type Node = Server<Raft<Proposal<u64>>, Sum>;
 type Disk = Vec<Record<Proposal<u64>>>;

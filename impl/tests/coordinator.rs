@@ -1,15 +1,15 @@
 //! The coordinator of two-phase commit on a real disk. `tests/simulation` has the tests of its protocol.
 
+use crate::support::in_time;
 use proofmark_impl::coordinator::{
     Committed, Coordinator, Error, OpenError, Options, Participant, Resource, ResourceError, Resources, WrongIdentity,
 };
 use proofmark_impl::wal::testing::{Fault, SimulatedDisk};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-use tokio::time::timeout;
 
 #[tokio::test]
 async fn a_commit_is_finished_after_a_start_with_a_wrong_address() {
@@ -228,7 +228,7 @@ async fn a_resource_moves_under_a_new_name_once_its_commits_are_finished() {
 #[tokio::test]
 async fn a_stored_log_without_identities_gets_them_at_its_next_transaction() {
     for commit in ["f92a1dbb", "0a6755ef"] {
-        let directory = stored_log(commit);
+        let directory = copy_of(&format!("coordinator/{commit}"));
         let [east, west] = ["server 1", "server 2"].map(Server::named);
         let bank = Bank::open(directory.path(), &east, &west).await;
         bank.coordinator.resolve().await.unwrap();
@@ -243,22 +243,21 @@ async fn a_stored_log_without_identities_gets_them_at_its_next_transaction() {
 async fn a_stored_log_has_the_identities_of_its_resources() {
     let [east, west, staging] = ["server 1", "server 2", "server 3"].map(Server::named);
     for (first, second, expected) in [(&staging, &west, "server 1"), (&east, &staging, "server 2")] {
-        let directory = stored_log("461b7f3b");
+        let directory = copy_of("coordinator/461b7f3b");
         assert_eq!(Bank::open(directory.path(), first, second).await.assert_refused().await.expected, expected);
     }
 
     let west = Server::named("server 2");
     west.data().prepared.insert("2pc_62a0ef0c514d8bc4_91f029d8825440ba_0_2".to_owned(), 70);
-    let directory = stored_log("461b7f3b");
+    let directory = copy_of("coordinator/461b7f3b");
     Bank::open(directory.path(), &east, &west).await.coordinator.resolve().await.unwrap();
     assert_eq!((west.balance(), staging.data().calls), (70, 0));
 }
 
-/// Returns a copy of the log in `tests/data` that this commit has written.
-fn stored_log(commit: &str) -> tempfile::TempDir {
+/// Returns a copy of a folder of `tests/data/store`.
+pub(crate) fn copy_of(folder: &str) -> tempfile::TempDir {
     let copy = tempfile::tempdir().unwrap();
-    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/store/coordinator");
-    copy_log(&samples.join(commit), copy.path());
+    copy_log(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/store").join(folder), copy.path());
     copy
 }
 
@@ -270,14 +269,14 @@ fn copy_log(from: &Path, to: &Path) {
     }
 }
 
-struct Bank {
-    coordinator: Coordinator,
+pub(crate) struct Bank {
+    pub(crate) coordinator: Coordinator,
     east: Participant<Server>,
     west: Participant<Server>,
 }
 
 impl Bank {
-    async fn open(directory: &Path, east: &Server, west: &Server) -> Self {
+    pub(crate) async fn open(directory: &Path, east: &Server, west: &Server) -> Self {
         Self::with_options(directory, Options::default(), east, ("west", west)).await.unwrap()
     }
 
@@ -299,7 +298,7 @@ impl Bank {
         Ok(Self { coordinator: Coordinator::open(directory, &resources, options).await?, east, west })
     }
 
-    async fn transfer(&self, amount: i64) -> Result<Committed, Error> {
+    pub(crate) async fn transfer(&self, amount: i64) -> Result<Committed, Error> {
         self.coordinator.commit([self.east.branch(-amount), self.west.branch(amount)]).await
     }
 
@@ -307,7 +306,7 @@ impl Bank {
     async fn assert_refused(&self) -> WrongIdentity {
         let result = self.transfer(1000).await;
         assert!(matches!(&result, Err(Error::Aborted { cause, .. }) if cause.is::<WrongIdentity>()), "{result:?}");
-        match timeout(Duration::from_mins(1), self.coordinator.resolve()).await.unwrap() {
+        match in_time(self.coordinator.resolve()).await {
             Err(Error::WrongIdentity(refusal)) => refusal,
             resolved => panic!("`resolve` has returned {resolved:?}"),
         }
@@ -319,7 +318,7 @@ impl Bank {
         assert_eq!(self.transfer(amount).await.unwrap().unfinished, ["west"]);
     }
 
-    async fn close(self) {
+    pub(crate) async fn close(self) {
         self.coordinator.close().await.unwrap();
         self.west.resource().data().refuses_commits = false;
     }
@@ -327,16 +326,17 @@ impl Bank {
 
 /// A connection to a database server, which outlives the coordinator.
 #[derive(Clone, Default)]
-struct Server {
+pub(crate) struct Server {
     data: Arc<Mutex<Data>>,
     /// While a test writes to this, `identity` hangs.
     outage: Arc<tokio::sync::RwLock<()>>,
 }
 
 #[derive(Default)]
-struct Data {
+pub(crate) struct Data {
     balance: i64,
-    prepared: BTreeMap<String, i64>,
+    pub(crate) prepared: BTreeMap<String, i64>,
+    pub(crate) committed: BTreeSet<String>,
     refuses_commits: bool,
     identity: Option<&'static str>,
     /// Number of calls of `identity`.
@@ -352,7 +352,7 @@ impl Server {
         server
     }
 
-    fn data(&self) -> MutexGuard<'_, Data> {
+    pub(crate) fn data(&self) -> MutexGuard<'_, Data> {
         self.data.lock().unwrap()
     }
 
@@ -380,7 +380,10 @@ impl Resource for Server {
         if data.refuses_commits {
             return Err("the connection is lost".into());
         }
-        data.balance += data.prepared.remove(transaction).unwrap_or(0);
+        if let Some(amount) = data.prepared.remove(transaction) {
+            data.balance += amount;
+            data.committed.insert(transaction.to_owned());
+        }
         Ok(())
     }
 

@@ -1,16 +1,16 @@
 //! The driver's promises to any core. The main one is that a message leaves only when all records before it are
 //! durable. Consensus hides most breaches of it from clients, so each message is compared with the disk.
 
+use crate::support::{in_time, wait_for, wal_options};
 use proofmark_core::{Core, Effects, Input, Never, NodeId, Output, Time};
 use proofmark_impl::drive::{AdminError, Driver, Error, Identity, Network, Options, Storage};
 use proofmark_impl::replicated::{Operation, Response, Service, Status};
 use proofmark_impl::wal::{self, testing::SimulatedDisk};
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 /// Stores each command that is not empty. After every command, it tells a peer how many it has stored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -100,9 +100,7 @@ impl Network<Journal> for Lossy {
 }
 
 fn on(disk: &SimulatedDisk) -> wal::Options {
-    let mut options = wal::Options::default();
-    (options.file_system, options.segment_bytes) = (Arc::new(disk.clone()), 1 << 10);
-    options
+    wal_options(disk.clone(), 1 << 10)
 }
 
 /// The disk is full half of the time. A write then waits, while the node takes steps with and without records.
@@ -127,7 +125,7 @@ async fn no_message_leaves_before_the_records_of_earlier_steps_are_durable() {
             }
             count.wait_for(|count| *count == commands.len()).await.unwrap();
         };
-        timeout(Duration::from_mins(1), driver.run(peer, client)).await.expect("all messages leave").unwrap();
+        in_time(driver.run(peer, client)).await.unwrap();
     }
 }
 
@@ -244,10 +242,6 @@ async fn a_checkpoint_after_a_restart_waits_for_a_commit() {
     assert_eq!(checkpoint_bytes(), empty);
 
     let driver = Driver::<Journal>::recover(reopen(directory.path()), &u64::MAX, options).unwrap();
-    let written = async {
-        while checkpoint_bytes() == empty {
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    timeout(Duration::from_mins(1), driver.run(Lossy, written)).await.expect("a checkpoint is written").unwrap();
+    let written = wait_for(async || (checkpoint_bytes() != empty).then_some(()));
+    in_time(driver.run(Lossy, written)).await.unwrap();
 }

@@ -5,12 +5,13 @@
 //! [`instructions`]. The unit tests of `Suffix` and `Sizes` count the moves within a log.
 
 use crate::instructions;
+use crate::protocol::Protocol;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
-use proofmark_impl::paxos::{self, Paxos};
-use proofmark_impl::raft::{self, Raft};
+use proofmark_impl::paxos::Paxos;
+use proofmark_impl::raft::Raft;
 use proofmark_impl::replicated::{
-    Config, Limits, Operation, Proposal, ReplicatedLog, Response, Server, Service, SessionCommand, SessionOutput,
-    Sessions, StateMachine,
+    Config, Limits, Operation, Proposal, Response, Server, Service, SessionCommand, SessionOutput, Sessions,
+    StateMachine,
 };
 use serde::{Deserialize, Serialize, Serializer};
 use std::cell::Cell;
@@ -44,7 +45,7 @@ growth_tests!(
 );
 
 /// The servers take many snapshots while the rest of the proposals wait.
-fn pending_proposals<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn pending_proposals<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     for _ in 0..size {
         cluster.add(0);
         cluster.deliver(&[0]);
@@ -55,7 +56,7 @@ fn pending_proposals<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
 }
 
 /// Server 1 has all proposals, and commits them as the next leader. Server 2 has none.
-fn pending_proposals_of_a_failed_leader<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn pending_proposals_of_a_failed_leader<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     let before = cluster.count(1);
     for _ in 0..size {
         cluster.add(0);
@@ -75,7 +76,7 @@ fn pending_proposals_of_a_failed_leader<L: Protocol>(cluster: &mut Cluster<L>, s
 }
 
 /// Half of the reads go to a follower, if the protocol takes them there.
-fn pending_reads<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn pending_reads<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     for number in 0..size {
         let server = usize::from(L::READS_AT_FOLLOWERS && number % 2 == 0);
         cluster.submit(server, SessionCommand::Idempotent(Command::Read));
@@ -90,7 +91,7 @@ fn pending_reads<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
 }
 
 /// Server 2 is cut off, and then catches up from the log.
-fn lag_of_a_follower<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn lag_of_a_follower<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     cluster.restart(u64::MAX);
     let before = cluster.count(2);
     for number in 0..size {
@@ -109,7 +110,7 @@ fn lag_of_a_follower<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
 }
 
 /// Each client abandons its session, so later ones evict it.
-fn finished_entries<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn finished_entries<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     for _ in 0..size / 2 {
         let session = cluster.open_session(4);
         cluster.submit(0, SessionCommand::Apply { session, number: 1, command: Command::Add(Counted) });
@@ -118,7 +119,7 @@ fn finished_entries<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
     assert_eq!(cluster.answered, size);
 }
 
-fn open_sessions<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn open_sessions<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     // A snapshot takes as much work as there are sessions, so the driver takes them less often as they grow.
     cluster.restart(u64::MAX);
     let sessions: Vec<_> = (0..size / 4).map(|_| cluster.open_session(u32::MAX)).collect();
@@ -133,7 +134,7 @@ fn open_sessions<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
     assert_eq!((cluster.answered, cluster.count(0)), (size, before + size / 4));
 }
 
-fn replay_after_a_restart<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
+fn replay_after_a_restart<L: Protocol<Entry>>(cluster: &mut Cluster<L>, size: u64) {
     cluster.restart(u64::MAX);
     let before = cluster.count(0);
     for _ in 0..size {
@@ -144,11 +145,11 @@ fn replay_after_a_restart<L: Protocol>(cluster: &mut Cluster<L>, size: u64) {
     assert_eq!(cluster.count(2), before + size);
 }
 
-fn check_growth<L: Protocol>(scenario: fn(&mut Cluster<L>, u64)) {
+fn check_growth<L: Protocol<Entry>>(scenario: fn(&mut Cluster<L>, u64)) {
     instructions::assert_linear(|size| _ = measure(scenario, size), || check_costs(scenario));
 }
 
-fn check_costs<L: Protocol>(scenario: fn(&mut Cluster<L>, u64)) {
+fn check_costs<L: Protocol<Entry>>(scenario: fn(&mut Cluster<L>, u64)) {
     let small = measure(scenario, SIZE);
     let large = measure(scenario, 10 * SIZE);
     for ((name, small), (_, large)) in small.work.into_iter().zip(large.work) {
@@ -166,7 +167,7 @@ struct Cost {
     retained_bytes: i64,
 }
 
-fn measure<L: Protocol>(scenario: fn(&mut Cluster<L>, u64), size: u64) -> Cost {
+fn measure<L: Protocol<Entry>>(scenario: fn(&mut Cluster<L>, u64), size: u64) -> Cost {
     let mut cluster = Cluster::new();
     cluster.become_quiet();
     cluster.answered = 0;
@@ -187,7 +188,7 @@ fn measure<L: Protocol>(scenario: fn(&mut Cluster<L>, u64), size: u64) -> Cost {
 }
 
 /// Three servers, of which server 0 leads at first. Each gets its messages when the test says so.
-struct Cluster<L: Protocol> {
+struct Cluster<L: Protocol<Entry>> {
     servers: Vec<Replica<L>>,
     disks: [Vec<L::Record>; 3],
     inboxes: [VecDeque<(NodeId, L::Message)>; 3],
@@ -205,9 +206,10 @@ struct Traffic {
     record_bytes: u64,
 }
 
+type Entry = Proposal<SessionCommand<Command>>;
 type Replica<L> = Server<L, Sessions<Counter>>;
 
-impl<L: Protocol> Cluster<L> {
+impl<L: Protocol<Entry>> Cluster<L> {
     fn new() -> Self {
         let mut cluster = Self {
             servers: Vec::new(),
@@ -233,7 +235,7 @@ impl<L: Protocol> Cluster<L> {
         self.servers.clear();
         for server in 0..3 {
             let id = NodeId(server as u16);
-            let config = Config { id, log: L::configure(id, limits), snapshot_every };
+            let config = Config { id, log: L::configure(id, (0..3).map(NodeId).collect(), limits), snapshot_every };
             let (replica, effects) = Replica::recover(&config, &self.disks[server]);
             self.servers.push(replica);
             self.carry_out(server, effects);
@@ -328,42 +330,6 @@ impl<L: Protocol> Cluster<L> {
 
 fn encoded_bytes(value: &impl Serialize) -> u64 {
     postcard::serialized_size(value).unwrap() as u64
-}
-
-trait Protocol: ReplicatedLog<Proposal<SessionCommand<Command>>> {
-    const ELECTION: Self::Timer;
-    const HEARTBEAT: Self::Timer;
-    /// The timer after which a follower grants pre-votes.
-    const FORGET_LEADER: Self::Timer;
-    const READS_AT_FOLLOWERS: bool;
-
-    fn configure(id: NodeId, limits: Limits) -> Self::Config;
-}
-
-impl Protocol for Raft<Proposal<SessionCommand<Command>>> {
-    const ELECTION: raft::Timer = raft::Timer::Election;
-    const HEARTBEAT: raft::Timer = raft::Timer::Heartbeat;
-    const FORGET_LEADER: raft::Timer = raft::Timer::Silence;
-    const READS_AT_FOLLOWERS: bool = true;
-
-    fn configure(id: NodeId, limits: Limits) -> raft::Config {
-        let mut config = raft::Config::new(id, raft::Membership::new((0..3).map(NodeId), []));
-        config.limits = limits;
-        config
-    }
-}
-
-impl Protocol for Paxos<Proposal<SessionCommand<Command>>> {
-    const ELECTION: paxos::Timer = paxos::Timer::Election;
-    const HEARTBEAT: paxos::Timer = paxos::Timer::Heartbeat;
-    const FORGET_LEADER: paxos::Timer = paxos::Timer::Election;
-    const READS_AT_FOLLOWERS: bool = false;
-
-    fn configure(id: NodeId, limits: Limits) -> paxos::Config {
-        let mut config = paxos::Config::new(id, paxos::Members::new((0..3).map(NodeId), []));
-        config.limits = limits;
-        config
-    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -1,21 +1,19 @@
 //! The driver refuses peers with other settings, a new directory, or a release that is too old. The tests carry each
 //! handshake from one node to another, so they see the answer and need no election.
 
+use crate::support::{Sum, in_time, read_frame, wal_options, write_frame};
 use proofmark_core::{NodeId, Wait};
 use proofmark_impl::drive::{
     ClusterId, Driver, Error, Identity, Network, Options, Ping, Storage, Tcp, TcpOptions, Welcome,
 };
 use proofmark_impl::paxos::{self, Members, Paxos};
 use proofmark_impl::raft::{self, Membership, Raft};
-use proofmark_impl::replicated::{Config, Proposal, ReplicatedLog, Server, StateMachine};
-use proofmark_impl::wal::{self, testing::SimulatedDisk};
-use serde::{Deserialize, Serialize};
+use proofmark_impl::replicated::{Config, Proposal, ReplicatedLog, Server};
+use proofmark_impl::wal::testing::SimulatedDisk;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::timeout;
 
 #[tokio::test]
 async fn a_server_with_another_quorum_is_refused() {
@@ -199,23 +197,23 @@ async fn a_clone_is_refused_while_its_original_sends_pings() {
     let mut original = raft_node(2, new_disk()).await;
     let (_, hello) = original.connect_to(witness.id).await;
     let mut stream = TcpStream::connect(&witness.address).await.unwrap();
-    stream.write_all(&frame(&hello)).await.unwrap();
+    write_frame(&mut stream, &hello).await;
     let mut clone = raft_node(2, original.disk.after_kill()).await;
 
     // On a busy machine, a ping can be too old by the time of the handshake.
     let refused = async {
         loop {
-            stream.write_all(&frame(&[1, 0, 0])).await.unwrap();
+            write_frame(&mut stream, &[1, 0, 0]).await;
             if let Err(refusal) = clone.greet(&witness).await {
                 return refusal;
             }
         }
     };
-    let refusal = timeout(PATIENCE, refused).await.unwrap();
+    let refusal = in_time(refused).await;
     assert!(refusal.contains("node 2 is connected already"), "{refusal}");
 
     // After a power loss, the connection stays open and silent.
-    timeout(PATIENCE, async { while clone.greet(&witness).await.is_err() {} }).await.unwrap();
+    in_time(async { while clone.greet(&witness).await.is_err() {} }).await;
 }
 
 #[tokio::test]
@@ -230,11 +228,11 @@ async fn a_peer_of_a_release_that_is_too_old_is_told_how_to_upgrade() {
     ];
     for (address, hello, reason) in cases {
         let mut stream = TcpStream::connect(address).await.unwrap();
-        stream.write_all(&frame(hello)).await.unwrap();
-        let answer: Result<Welcome, String> = postcard::from_bytes(&read_frame(&mut stream).await).unwrap();
+        write_frame(&mut stream, hello).await;
+        let answer: Result<Welcome, String> = postcard::from_bytes(&read_frame(&mut stream).await.unwrap()).unwrap();
         let refusal = answer.unwrap_err();
         assert!(refusal.contains(reason) && refusal.contains("to release f92a1dbb first"), "{refusal}");
-        assert_eq!(timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap(), 0);
+        assert_eq!(in_time(stream.read(&mut [0])).await.unwrap(), 0);
     }
 }
 
@@ -243,10 +241,10 @@ async fn a_peer_of_f92a1dbb_is_admitted() {
     let node = raft_node(1, new_disk()).await;
     let mut stream = TcpStream::connect(&node.address).await.unwrap();
     // It offers versions 1 to 4. Its credentials have the ID 9 for its directory, and no fingerprint.
-    stream.write_all(&frame(b"PMRK\x01\x04\x01\x07\x01\x02\x01\0\0\x01\x01\x02\x09\0")).await.unwrap();
+    write_frame(&mut stream, b"PMRK\x01\x04\x01\x07\x01\x02\x01\0\0\x01\x01\x02\x09\0").await;
     // That release ignores the bytes after the name of the protocol, where the schema is.
-    assert!(read_frame(&mut stream).await.starts_with(b"\0\x04\x07\0\x04raftPMSC"));
-    assert_eq!(read_frame(&mut stream).await, [0], "a receipt follows the handshake");
+    assert!(read_frame(&mut stream).await.unwrap().starts_with(b"\0\x04\x07\0\x04raftPMSC"));
+    assert_eq!(read_frame(&mut stream).await.unwrap(), [0], "a receipt follows the handshake");
 }
 
 /// A node whose network runs, but which takes no steps.
@@ -258,17 +256,12 @@ struct Node<L: ReplicatedLog<Proposal<u64>>> {
     _driver: Driver<Server<L, Sum>>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Sum(u64);
-
 impl<L: ReplicatedLog<Proposal<u64>>> Node<L> {
     async fn start(id: u16, protocol: &str, log: L::Config, disk: SimulatedDisk) -> Result<Self, Error> {
         let id = NodeId(id);
         let identity =
             Identity { cluster: ClusterId(7), node: id, protocol: protocol.to_owned(), ..Identity::default() };
-        let mut options = wal::Options::default();
-        options.file_system = Arc::new(disk.clone());
-        options.segment_bytes = 1 << 10;
+        let options = wal_options(disk.clone(), 1 << 10);
         match Storage::create::<L::Record>(Path::new("/data"), options.clone(), &identity, &[]) {
             Ok(()) | Err(Error::HasData { .. }) => {}
             Err(error) => return Err(error),
@@ -289,8 +282,8 @@ impl<L: ReplicatedLog<Proposal<u64>>> Node<L> {
         // This ends the last connection, whose port the listener may have got again.
         self.network.update(&[].into(), Ping::default());
         self.network.update(&[(peer, listener.local_addr().unwrap().to_string())].into(), Ping::default());
-        let (mut stream, _) = timeout(PATIENCE, listener.accept()).await.unwrap().unwrap();
-        let hello = read_frame(&mut stream).await;
+        let (mut stream, _) = in_time(listener.accept()).await.unwrap();
+        let hello = read_frame(&mut stream).await.unwrap();
         (stream, hello)
     }
 
@@ -298,17 +291,8 @@ impl<L: ReplicatedLog<Proposal<u64>>> Node<L> {
     async fn greet(&mut self, other: &Self) -> Result<(), String> {
         let (_, hello) = self.connect_to(other.id).await;
         let mut stream = TcpStream::connect(&other.address).await.unwrap();
-        stream.write_all(&frame(&hello)).await.unwrap();
-        postcard::from_bytes::<Result<Welcome, String>>(&read_frame(&mut stream).await).unwrap().map(drop)
-    }
-}
-
-impl StateMachine for Sum {
-    type Command = u64;
-    type Output = ();
-
-    fn apply(&mut self, number: &u64) {
-        self.0 += number;
+        write_frame(&mut stream, &hello).await;
+        postcard::from_bytes::<Result<Welcome, String>>(&read_frame(&mut stream).await.unwrap()).unwrap().map(drop)
     }
 }
 
@@ -328,15 +312,3 @@ fn raft_config(id: u16) -> raft::Config {
 fn new_disk() -> SimulatedDisk {
     SimulatedDisk::new(fastrand::u64(..))
 }
-
-fn frame(body: &[u8]) -> Vec<u8> {
-    [&(body.len() as u32).to_be_bytes(), body].concat()
-}
-
-async fn read_frame(stream: &mut TcpStream) -> Vec<u8> {
-    let mut body = vec![0; timeout(PATIENCE, stream.read_u32()).await.unwrap().unwrap() as usize];
-    stream.read_exact(&mut body).await.unwrap();
-    body
-}
-
-const PATIENCE: Duration = Duration::from_mins(1);

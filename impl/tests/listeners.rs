@@ -1,10 +1,10 @@
 //! A node listens beyond loopback only with TLS, or if its options accept the risk.
 
+use crate::support::Sum;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::{Driver, Error, Options, Storage, Tcp, TcpOptions};
 use proofmark_impl::raft::{self, Membership, Raft};
-use proofmark_impl::replicated::{Config, Proposal, Server, StateMachine};
-use serde::{Deserialize, Serialize};
+use proofmark_impl::replicated::{Config, Proposal, Server};
 use std::os::fd::AsFd;
 use tokio::net::{TcpListener, TcpSocket};
 
@@ -44,17 +44,7 @@ async fn run_on_all_interfaces(options: TcpOptions) -> Result<(), Error> {
     let storage = Storage::volatile(id);
     let identity = storage.identity().clone();
     let config = Config { id, log: raft::Config::new(id, Membership::new([id], [])), snapshot_every: 100 };
-    let driver = Driver::<Server<Raft<Proposal<u64>>, Nothing>>::recover(storage, &config, Options::default())?;
+    let driver = Driver::<Server<Raft<Proposal<u64>>, Sum>>::recover(storage, &config, Options::default())?;
     let network = Tcp::start(listener, driver.handle(), &identity, options);
     driver.run(network, async {}).await
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Nothing;
-
-impl StateMachine for Nothing {
-    type Command = u64;
-    type Output = ();
-
-    fn apply(&mut self, _: &u64) {}
 }

@@ -2,6 +2,7 @@
 
 mod growth;
 mod instructions;
+mod protocol;
 
 use proofmark_core::{Core, Effects, Input, Log, NodeId, Output, Time};
 use proofmark_impl::raft::{Bytes, Config, ENTRY_BYTES, Limits, Membership, Message, Raft, Reply, Request, Timer};

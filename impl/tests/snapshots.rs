@@ -1,10 +1,11 @@
 //! Servers whose state machine clones cheaply, so that snapshots are encoded and decoded by tasks.
 
+use crate::protocol::Protocol;
 use proofmark_core::{Core, Effects, Input, MemoryLog, NodeId, Output, Time};
-use proofmark_impl::paxos::{self, Paxos};
+use proofmark_impl::paxos::Paxos;
 use proofmark_impl::raft::{self, Raft};
 use proofmark_impl::replicated::{
-    Bytes, Config, Limits, Operation, Prepared, Proposal, ReplicatedLog, Server, Service, StateMachine, Task,
+    Bytes, Config, Limits, Operation, Prepared, Proposal, Server, Service, StateMachine, Task,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -25,48 +26,11 @@ impl StateMachine for Sizes {
     }
 }
 
-trait Protocol: ReplicatedLog<Proposal<Bytes>> {
-    const ELECTION: Self::Timer;
-    const HEARTBEAT: Self::Timer;
-
-    fn configure(id: NodeId, limits: Limits) -> Self::Config;
-
-    /// Returns the index of the last entry that is no longer in memory.
-    fn start(&self) -> u64;
-}
-
-impl Protocol for Raft<Proposal<Bytes>> {
-    const ELECTION: raft::Timer = raft::Timer::Election;
-    const HEARTBEAT: raft::Timer = raft::Timer::Heartbeat;
-
-    fn configure(id: NodeId, limits: Limits) -> raft::Config {
-        let mut config = raft::Config::new(id, raft::Membership::new((0..3).map(NodeId), []));
-        (config.limits, config.pre_vote, config.check_quorum) = (limits, false, false);
-        config
-    }
-
-    fn start(&self) -> u64 {
-        self.log().start()
-    }
-}
-
-impl Protocol for Paxos<Proposal<Bytes>> {
-    const ELECTION: paxos::Timer = paxos::Timer::Election;
-    const HEARTBEAT: paxos::Timer = paxos::Timer::Heartbeat;
-
-    fn configure(id: NodeId, limits: Limits) -> paxos::Config {
-        let mut config = paxos::Config::new(id, paxos::Members::new((0..3).map(NodeId), []));
-        (config.limits, config.pre_vote) = (limits, false);
-        config
-    }
-
-    fn start(&self) -> u64 {
-        self.log().start()
-    }
-}
+type Entry = Proposal<Bytes>;
+type RaftLog = Raft<Entry>;
 
 /// Three servers with instant disks and messages. Tasks run only when a test says so.
-struct Cluster<L: Protocol> {
+struct Cluster<L: Protocol<Entry>> {
     nodes: [Server<L, Sizes>; 3],
     /// The records of all steps, without checkpoints.
     disks: [Vec<L::Record>; 3],
@@ -78,7 +42,7 @@ struct Cluster<L: Protocol> {
     now: Time,
 }
 
-impl<L: Protocol> Cluster<L> {
+impl<L: Protocol<Entry>> Cluster<L> {
     /// Returns a cluster whose leader has compacted ten commands that [`LATE`] lacks, because it is cut off.
     fn new() -> Self {
         let nodes = [0, 1, 2].map(|id| Server::recover(&config::<L>(id), &[]).0);
@@ -104,9 +68,7 @@ impl<L: Protocol> Cluster<L> {
     /// Returns a cluster in which [`LATE`] has installed a snapshot and lacks nothing.
     fn caught_up() -> Self {
         let mut cluster = Self::new();
-        cluster.send_snapshot();
-        assert!(cluster.run_task(LATE).is_some());
-        cluster.assert_caught_up();
+        cluster.catch_up_by_snapshot();
         cluster
     }
 
@@ -144,6 +106,12 @@ impl<L: Protocol> Cluster<L> {
         self.heartbeat();
     }
 
+    fn catch_up_by_snapshot(&mut self) {
+        self.send_snapshot();
+        assert!(self.run_task(LATE).is_some());
+        self.assert_caught_up();
+    }
+
     fn take(&mut self, at: usize, input: Input<Server<L, Sizes>>) {
         self.step(at, |node, now, effects| node.step_into(now, input, effects));
     }
@@ -179,10 +147,16 @@ impl<L: Protocol> Cluster<L> {
     }
 }
 
-fn config<L: Protocol>(id: u16) -> Config<L::Config> {
+fn config<L: Protocol<Entry>>(id: u16) -> Config<L::Config> {
     let mut limits = Limits::default();
     (limits.keep_entries, limits.snapshot_part_bytes) = (0, 3);
-    Config { id: NodeId(id), log: L::configure(NodeId(id), limits), snapshot_every: u64::MAX }
+    config_with::<L>(id, limits)
+}
+
+fn config_with<L: Protocol<Entry>>(id: u16, limits: Limits) -> Config<L::Config> {
+    let mut log = L::configure(NodeId(id), (0..3).map(NodeId).collect(), limits);
+    L::skip_pre_vote(&mut log);
+    Config { id: NodeId(id), log, snapshot_every: u64::MAX }
 }
 
 macro_rules! with_each_protocol {
@@ -202,7 +176,7 @@ macro_rules! with_each_protocol {
 }
 
 with_each_protocol!(a_checkpoint_has_the_state_at_its_beginning);
-fn a_checkpoint_has_the_state_at_its_beginning<L: Protocol>() {
+fn a_checkpoint_has_the_state_at_its_beginning<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     cluster.write(&"before".into());
     let expected = cluster.nodes[0].clone().checkpoint(cluster.now, &mut Effects::none());
@@ -212,7 +186,7 @@ fn a_checkpoint_has_the_state_at_its_beginning<L: Protocol>() {
 }
 
 with_each_protocol!(a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded);
-fn a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded<L: Protocol>() {
+fn a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     let compacted = cluster.nodes[0].machine().clone();
     cluster.write(&"later".into());
@@ -229,7 +203,7 @@ fn a_snapshot_is_encoded_on_request_and_installed_once_it_is_decoded<L: Protocol
 }
 
 with_each_protocol!(the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent);
-fn the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent<L: Protocol>() {
+fn the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent<L: Protocol<Entry>>() {
     let large = Bytes::from(vec![0; 40 << 20]);
     for is_silent in [false, true] {
         let mut cluster = Cluster::<L>::new();
@@ -255,7 +229,7 @@ fn the_leader_keeps_its_log_until_a_receiver_has_caught_up_or_is_silent<L: Proto
 }
 
 with_each_protocol!(the_leader_waits_longer_for_a_receiver_that_acknowledges_entries);
-fn the_leader_waits_longer_for_a_receiver_that_acknowledges_entries<L: Protocol>() {
+fn the_leader_waits_longer_for_a_receiver_that_acknowledges_entries<L: Protocol<Entry>>() {
     let (mut cluster, large) = (Cluster::<L>::new(), Bytes::from(vec![0; 40 << 20]));
     let start = cluster.nodes[0].log().start();
     cluster.send_snapshot();
@@ -271,7 +245,7 @@ fn the_leader_waits_longer_for_a_receiver_that_acknowledges_entries<L: Protocol>
 }
 
 with_each_protocol!(a_snapshot_of_a_former_leader_is_not_installed);
-fn a_snapshot_of_a_former_leader_is_not_installed<L: Protocol>() {
+fn a_snapshot_of_a_former_leader_is_not_installed<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     cluster.send_snapshot();
     cluster.leader = 1;
@@ -286,19 +260,17 @@ fn a_snapshot_of_a_former_leader_is_not_installed<L: Protocol>() {
 }
 
 with_each_protocol!(a_server_sends_the_snapshot_that_it_has_recovered);
-fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol>() {
+fn a_server_sends_the_snapshot_that_it_has_recovered<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     let checkpoint = cluster.step(0, Server::begin_checkpoint)();
     cluster.nodes[0] = Server::recover(&config::<L>(0), &checkpoint).0;
     cluster.take(0, Input::Fired(L::ELECTION));
     cluster.heartbeat();
-    cluster.send_snapshot();
-    assert!(cluster.run_task(LATE).is_some());
-    cluster.assert_caught_up();
+    cluster.catch_up_by_snapshot();
 }
 
 with_each_protocol!(a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log);
-fn a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log<L: Protocol>() {
+fn a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     let (index, expected) = (cluster.nodes[0].status().commit_index, cluster.nodes[0].machine().clone());
     let snapshot = Bytes::from(postcard::to_vec(&expected).unwrap());
@@ -309,13 +281,11 @@ fn a_server_frees_the_snapshot_of_its_checkpoint_before_it_reads_the_log<L: Prot
 
     cluster.take(0, Input::Fired(L::ELECTION));
     cluster.heartbeat();
-    cluster.send_snapshot();
-    assert!(cluster.run_task(LATE).is_some());
-    cluster.assert_caught_up();
+    cluster.catch_up_by_snapshot();
 }
 
 with_each_protocol!(a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint);
-fn a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint<L: Protocol>() {
+fn a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::new();
     let checkpoint = cluster.step(0, Server::begin_checkpoint)();
     cluster.write(&"later".into());
@@ -329,14 +299,14 @@ fn a_later_snapshot_in_the_log_replaces_that_of_the_checkpoint<L: Protocol>() {
 }
 
 with_each_protocol!(a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower);
-fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Protocol>() {
+fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Protocol<Entry>>() {
     let (mut cluster, large) = (Cluster::<L>::caught_up(), Bytes::from(vec![0; 40 << 20]));
     let start = cluster.nodes[0].status().commit_index;
     let snapshot = postcard::to_vec(cluster.nodes[0].machine()).unwrap();
     (0..9).for_each(|_| cluster.write(&large));
 
     let records = cluster.nodes[0].log().checkpoint(start, snapshot.into());
-    let config = Config { log: L::configure(NodeId(0), Limits::default()), ..config::<L>(0) };
+    let config = config_with::<L>(0, Limits::default());
     (cluster.nodes[0], cluster.is_cut_off) = (Server::recover(&config, &records).0, true);
     cluster.take(0, Input::Fired(L::ELECTION));
     cluster.write(&"later".into());
@@ -348,10 +318,10 @@ fn a_leader_keeps_only_the_end_of_a_long_recovered_log_for_a_late_follower<L: Pr
 }
 
 with_each_protocol!(a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered);
-fn a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered<L: Protocol>() {
+fn a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered<L: Protocol<Entry>>() {
     let (mut cluster, mut limits) = (Cluster::<L>::caught_up(), Limits::default());
     limits.keep_entries = 3;
-    let config = Config { log: L::configure(NodeId(1), limits), ..config::<L>(1) };
+    let config = config_with::<L>(1, limits);
     cluster.nodes[1] = Server::recover(&config, &cluster.disks[1]).0;
     cluster.heartbeat();
 
@@ -364,7 +334,7 @@ fn a_new_leader_keeps_its_latest_entries_for_a_follower_that_has_not_answered<L:
 }
 
 with_each_protocol!(followers_need_no_snapshot_after_an_idle_cluster_restarts);
-fn followers_need_no_snapshot_after_an_idle_cluster_restarts<L: Protocol>() {
+fn followers_need_no_snapshot_after_an_idle_cluster_restarts<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::caught_up();
     cluster.write(&"last".into());
     (0..2).for_each(|_| cluster.heartbeat());
@@ -380,7 +350,7 @@ fn followers_need_no_snapshot_after_an_idle_cluster_restarts<L: Protocol>() {
 }
 
 with_each_protocol!(no_server_applies_its_long_log_in_one_step_after_all_restart);
-fn no_server_applies_its_long_log_in_one_step_after_all_restart<L: Protocol>() {
+fn no_server_applies_its_long_log_in_one_step_after_all_restart<L: Protocol<Entry>>() {
     let mut cluster = Cluster::<L>::caught_up();
     (0..5_000).for_each(|_| cluster.write(&"a".into()));
     let expected = cluster.nodes[0].machine().clone();
@@ -395,7 +365,7 @@ fn no_server_applies_its_long_log_in_one_step_after_all_restart<L: Protocol>() {
 }
 
 with_each_protocol!(a_follower_frees_its_long_log_before_it_hears_from_a_leader);
-fn a_follower_frees_its_long_log_before_it_hears_from_a_leader<L: Protocol>() {
+fn a_follower_frees_its_long_log_before_it_hears_from_a_leader<L: Protocol<Entry>>() {
     // Few entries that are large, and so many that the rest of the log stays in its buffer.
     for (count, bytes) in [(9, 40 << 20), (28_000, 4 << 10)] {
         let mut cluster = Cluster::<L>::caught_up();
@@ -410,11 +380,10 @@ fn a_follower_frees_its_long_log_before_it_hears_from_a_leader<L: Protocol>() {
 
 #[test]
 fn a_stored_commit_index_of_raft_changes_nothing_else_and_survives_compaction() {
-    type L = Raft<Proposal<Bytes>>;
-    let mut cluster = Cluster::<L>::new();
+    let mut cluster = Cluster::<RaftLog>::new();
     (0..2_500).for_each(|_| cluster.write(&"a".into()));
     cluster.heartbeat();
-    let recover = |records: &[_]| L::recover(&config::<L>(0).log, records).0;
+    let recover = |records: &[_]| RaftLog::recover(&config::<RaftLog>(0).log, records).0;
     let mut records = cluster.disks[0].clone();
     let recovered = recover(&records);
     assert_eq!(recovered.commit(), 2_048);
@@ -427,36 +396,34 @@ fn a_stored_commit_index_of_raft_changes_nothing_else_and_survives_compaction() 
     assert_eq!((older.len() + 2, recover(&older).commit()), (records.len(), 0));
     assert_eq!(recover(&older).log(), recovered.log());
 
-    L::compact(&mut records);
+    RaftLog::compact(&mut records);
     assert_eq!(recover(&records), recovered);
     assert_eq!(recover(&stored).commit(), 0, "entries that the disk has lost count as committed");
 }
 
 #[test]
 fn a_raft_leader_stores_no_entry_as_committed_that_only_it_has() {
-    type L = Raft<Proposal<Bytes>>;
-    let mut cluster = Cluster::<L>::new();
+    let mut cluster = Cluster::<RaftLog>::new();
     (0..1_100).for_each(|_| cluster.write(&"a".into()));
     for id in 10_000..13_000 {
         // Its messages are lost.
         let effects = cluster.nodes[0].step(cluster.now, Input::Request(Operation { id, command: "b".into() }));
         cluster.disks[0].extend_from_slice(effects.records());
     }
-    let status = Server::<L, Sizes>::recover(&config::<L>(0), &cluster.disks[0]).0.status();
+    let status = Server::<RaftLog, Sizes>::recover(&config::<RaftLog>(0), &cluster.disks[0]).0.status();
     assert_eq!((status.commit_index, status.last_index), (1_024, 4_111));
 }
 
 /// Returns a cluster in which server 1 has restarted without a stored commit index and begun to apply 5,000 entries,
 /// and the number before them.
-fn replaying_cluster() -> (Cluster<Raft<Proposal<Bytes>>>, usize) {
-    type L = Raft<Proposal<Bytes>>;
-    let mut cluster = Cluster::<L>::new();
+fn replaying_cluster() -> (Cluster<RaftLog>, usize) {
+    let mut cluster = Cluster::<RaftLog>::new();
     let (mut records, applied) = (cluster.step(1, Server::begin_checkpoint)(), cluster.nodes[1].machine().0.len());
     let previous = cluster.nodes[1].status().last_index;
     (0..5_000).for_each(|_| cluster.write(&"a".into()));
     records.push(raft::Record::Entries { previous, entries: cluster.nodes[1].log().log().after(previous).into() });
-    cluster.nodes[1] = Server::recover(&config::<L>(1), &records).0;
-    cluster.take(0, Input::Fired(L::HEARTBEAT));
+    cluster.nodes[1] = Server::recover(&config::<RaftLog>(1), &records).0;
+    cluster.take(0, Input::Fired(RaftLog::HEARTBEAT));
     assert!(cluster.nodes[1].postpones_checkpoint());
     (cluster, applied)
 }

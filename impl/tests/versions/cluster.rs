@@ -1,38 +1,32 @@
 //! Nodes on loopback that can start again with another state machine.
 
+use crate::protocol::Protocol;
+use crate::support::{wait_for, wal_options};
 use proofmark_core::{NodeId, Part};
 use proofmark_impl::drive::{
     ClusterId, Connection, Driver, Error, Handle, Identity, Observer, Options, Storage, Tcp, TcpOptions,
 };
-use proofmark_impl::paxos::{self, Paxos};
-use proofmark_impl::raft::{self, Raft};
-use proofmark_impl::replicated::{Config, Entry, Node, ReplicatedLog, StateMachine};
-use proofmark_impl::wal;
+use proofmark_impl::paxos::Paxos;
+use proofmark_impl::raft::Raft;
+use proofmark_impl::replicated::{Config, Entry, Limits, Node, ReplicatedLog, StateMachine};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
 
-pub(super) trait Protocol {
-    type Log<C: Part>: ReplicatedLog<C, Config = Self::Config>;
-    type Config;
-
-    const NAME: &str;
-
-    /// Returns settings with which each snapshot replaces its entries at once, so that lagging nodes need it.
-    fn configure(id: NodeId, voters: Vec<NodeId>) -> Self::Config;
+/// A protocol for any type of commands, since a node changes that type when it is upgraded.
+pub(super) trait Family {
+    type Log<C: Part>: Protocol<C>;
 }
 
 pub(super) struct OnRaft;
 
 pub(super) struct OnPaxos;
 
-pub(super) type NodeOf<P, S> = Node<<P as Protocol>::Log<Entry<<S as StateMachine>::Command>>, S>;
+pub(super) type NodeOf<P, S> = Node<<P as Family>::Log<Entry<<S as StateMachine>::Command>>, S>;
 
 /// The disk and the port of a node, and the program that runs there.
 pub(super) struct Host {
@@ -52,35 +46,17 @@ struct Running {
 #[derive(Default)]
 struct LastState(Mutex<String>);
 
-impl Protocol for OnRaft {
+impl Family for OnRaft {
     type Log<C: Part> = Raft<C>;
-    type Config = raft::Config;
-
-    const NAME: &str = "raft";
-
-    fn configure(id: NodeId, voters: Vec<NodeId>) -> raft::Config {
-        let mut config = raft::Config::new(id, raft::Membership::new(voters, []));
-        config.limits.keep_entries = 0;
-        config
-    }
 }
 
-impl Protocol for OnPaxos {
+impl Family for OnPaxos {
     type Log<C: Part> = Paxos<C>;
-    type Config = paxos::Config;
-
-    const NAME: &str = "paxos";
-
-    fn configure(id: NodeId, voters: Vec<NodeId>) -> paxos::Config {
-        let mut config = paxos::Config::new(id, paxos::Members::new(voters, []));
-        config.limits.keep_entries = 0;
-        config
-    }
 }
 
 impl Host {
     /// Prepares the founders of a cluster.
-    pub(super) fn cluster<P: Protocol, const N: usize>() -> [Self; N] {
+    pub(super) fn cluster<P: Family, const N: usize>() -> [Self; N] {
         let hosts = std::array::from_fn(|index| {
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();
             listener.set_nonblocking(true).unwrap();
@@ -90,21 +66,23 @@ impl Host {
         });
         let founders: BTreeMap<_, _> = hosts.iter().map(|host| (host.id, host.address.clone())).collect();
         for host in &hosts {
-            let (founders, protocol) = (founders.clone(), P::NAME.to_owned());
+            let (founders, protocol) = (founders.clone(), P::Log::<()>::NAME.to_owned());
             let identity = Identity { cluster: ClusterId(1), node: host.id, founders, protocol };
-            Storage::create::<()>(Path::new(DIRECTORY), host.wal_options(), &identity, &[]).unwrap();
+            Storage::create::<()>(Path::new(DIRECTORY), wal_options(host.disk.clone(), SEGMENT_BYTES), &identity, &[])
+                .unwrap();
         }
         hosts
     }
 
     /// Stops the node if it runs, and starts it with a state machine.
-    pub(super) async fn start<P: Protocol, S: StateMachine + Default>(
-        &mut self,
-    ) -> Result<Handle<NodeOf<P, S>>, Error> {
+    pub(super) async fn start<P: Family, S: StateMachine + Default>(&mut self) -> Result<Handle<NodeOf<P, S>>, Error> {
         self.stop().await;
-        let storage = Storage::open(Path::new(DIRECTORY), self.wal_options())?;
+        let storage = Storage::open(Path::new(DIRECTORY), wal_options(self.disk.clone(), SEGMENT_BYTES))?;
         let identity = storage.identity().clone();
-        let log = P::configure(self.id, identity.founders.keys().copied().collect());
+        // Each snapshot replaces its entries at once, so that lagging nodes need it.
+        let mut limits = Limits::default();
+        limits.keep_entries = 0;
+        let log = P::Log::<Entry<S::Command>>::configure(self.id, identity.founders.keys().copied().collect(), limits);
         let config = Config { id: self.id, log, snapshot_every: SNAPSHOT_EVERY };
         let observer = Some(self.state.clone() as _);
         let driver = Driver::<NodeOf<P, S>>::recover_observed(storage, &config, Options::default(), observer)?;
@@ -128,13 +106,6 @@ impl Host {
     pub(super) fn state(&self) -> String {
         self.state.0.lock().unwrap().clone()
     }
-
-    fn wal_options(&self) -> wal::Options {
-        let mut options = wal::Options::default();
-        options.file_system = Arc::new(self.disk.clone());
-        options.segment_bytes = 16 << 10;
-        options
-    }
 }
 
 impl<L: ReplicatedLog<Entry<S::Command>>, S: StateMachine + Default> Observer<Node<L, S>> for LastState {
@@ -157,18 +128,6 @@ pub(super) async fn call<C: Part>(hosts: &[Host], command: C) -> Option<String> 
     .await
 }
 
-pub(super) async fn wait_for<T>(attempt: impl AsyncFn() -> Option<T>) -> T {
-    let repeat = async {
-        loop {
-            match attempt().await {
-                Some(result) => return result,
-                None => sleep(Duration::from_millis(10)).await,
-            }
-        }
-    };
-    timeout(PATIENCE, repeat).await.expect("the condition holds in time")
-}
-
+const SEGMENT_BYTES: u64 = 16 << 10;
 pub(super) const DIRECTORY: &str = "/data";
 pub(super) const SNAPSHOT_EVERY: u64 = 5;
-pub(super) const PATIENCE: Duration = Duration::from_mins(1);

@@ -1,13 +1,12 @@
 //! Directories, peers and clients with other types are refused.
 
-use super::cluster::{DIRECTORY, Host, OnRaft, PATIENCE, SNAPSHOT_EVERY, call, wait_for};
+use super::cluster::{DIRECTORY, Host, OnRaft, SNAPSHOT_EVERY, call};
 use super::machines::{Map, reordered, v1, v2};
+use crate::support::{in_time, read_frame, wait_for, write_frame};
 use proofmark_impl::drive::{Connection, Hello, Welcome};
 use proofmark_impl::wal::FileSystem;
 use std::path::Path;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::timeout;
 
 #[tokio::test]
 async fn a_directory_refuses_reordered_commands_and_keeps_its_data() {
@@ -107,18 +106,8 @@ fn without_schema(answer: &[u8]) -> &[u8] {
 /// Answers the next handshake in place of a peer, and returns whether the node then sends anything.
 async fn is_served(peer: &Host, welcome: &[u8]) -> bool {
     let listener = TcpListener::from_std(peer.listener.try_clone().unwrap()).unwrap();
-    let (mut stream, _) = timeout(PATIENCE, listener.accept()).await.unwrap().unwrap();
+    let (mut stream, _) = in_time(listener.accept()).await.unwrap();
     read_frame(&mut stream).await.unwrap();
     write_frame(&mut stream, welcome).await;
     read_frame(&mut stream).await.is_some()
-}
-
-async fn write_frame(stream: &mut TcpStream, body: &[u8]) {
-    stream.write_all(&[&(body.len() as u32).to_be_bytes(), body].concat()).await.unwrap();
-}
-
-async fn read_frame(stream: &mut TcpStream) -> Option<Vec<u8>> {
-    let mut body = vec![0; timeout(PATIENCE, stream.read_u32()).await.unwrap().ok()? as usize];
-    stream.read_exact(&mut body).await.unwrap();
-    Some(body)
 }

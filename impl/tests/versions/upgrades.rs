@@ -1,7 +1,8 @@
 //! Migrations through the user's function.
 
-use super::cluster::{Host, OnPaxos, OnRaft, Protocol, SNAPSHOT_EVERY, call, wait_for};
+use super::cluster::{Family, Host, OnPaxos, OnRaft, SNAPSHOT_EVERY, call};
 use super::machines::{Map, v1, v2, v3};
+use crate::support::wait_for;
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Refusal;
 use proofmark_impl::replicated::{SessionCommand, SessionOutput, Sessions, StateMachine, Upgrade};
@@ -53,7 +54,7 @@ fn the_state_has_its_old_bytes_until_the_migration() {
     assert_eq!(new.encode_state(Vec::new()), postcard::to_vec(&old).unwrap());
 }
 
-async fn upgrade_node_by_node<P: Protocol>() {
+async fn upgrade_node_by_node<P: Family>() {
     let undo = |key: &str| v2::Command::Undo(key.into());
     let mut hosts = Host::cluster::<P, 3>();
     hosts[0].start::<P, v1::Map>().await.unwrap();

@@ -9,20 +9,13 @@ mod kill;
 mod reuse;
 mod usage;
 
+use crate::support::wal_options as options;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use proofmark_impl::wal::testing::SimulatedDisk;
-use proofmark_impl::wal::{Error, FileSystem, Options, Recovered, Wal};
+use proofmark_impl::wal::{Error, Recovered, Wal};
 use proptest::test_runner::Config;
-
-fn options(file_system: impl FileSystem + 'static, segment_bytes: u64) -> Options {
-    let mut options = Options::default();
-    options.file_system = Arc::new(file_system);
-    options.segment_bytes = segment_bytes;
-    options
-}
 
 fn open(disk: &SimulatedDisk) -> Result<(Wal, Recovered), Error> {
     Wal::open(Path::new("log"), options(disk.clone(), 4096))
