@@ -84,21 +84,14 @@ pub(super) const CASES: &[Case] = &[
 
 fn acquire_release(stage: &Stage) {
     let (mut main, other) = (stage.actor(), stage.actor());
-    let other = other.spawn(|mut actor| {
-        let lock = actor.acquire(0, X);
-        actor.use_up(0, lock);
-    });
-    let lock = main.acquire(0, X);
-    main.use_up(0, lock);
+    let other = once(other, X);
+    main.visit(0, X);
     other.join().unwrap();
 }
 
 /// Starts a thread that locks the key once.
 pub(super) fn once(actor: Actor, mode: Mode) -> thread::JoinHandle<()> {
-    actor.spawn(move |mut actor| {
-        let lock = actor.acquire(0, mode);
-        actor.use_up(0, lock);
-    })
+    actor.spawn(move |mut actor| actor.visit(0, mode))
 }
 
 /// The first actor holds the key; two others lock it once in these modes.
@@ -134,13 +127,11 @@ fn insert_and_remove(stage: &Stage) {
     let (mut main, other) = (stage.actor(), stage.actor());
     let other = other.spawn(|mut actor| {
         for mode in [S, X] {
-            let lock = actor.acquire(0, mode);
-            actor.use_up(0, lock);
+            actor.visit(0, mode);
         }
     });
     for mode in [X, U] {
-        let lock = main.acquire(0, mode);
-        main.use_up(0, lock);
+        main.visit(0, mode);
     }
     other.join().unwrap();
 }
@@ -149,13 +140,11 @@ fn two_keys(stage: &Stage) {
     let (mut main, other) = (stage.actor(), stage.actor());
     let other = other.spawn(|mut actor| {
         for key in [1, 0] {
-            let lock = actor.acquire(key, X);
-            actor.use_up(key, lock);
+            actor.visit(key, X);
         }
     });
     for key in [0, 1] {
-        let lock = main.acquire(key, X);
-        main.use_up(key, lock);
+        main.visit(key, X);
     }
     other.join().unwrap();
 }
@@ -220,8 +209,7 @@ pub(super) fn timeout_against_grant(stage: &Stage) {
     });
     let rings = rings.spawn(move |_| alarm.ring());
     main.release(0, lock);
-    let lock = main.acquire(0, X);
-    main.use_up(0, lock);
+    main.visit(0, X);
     times_out.join().unwrap();
     rings.join().unwrap();
 }
@@ -308,8 +296,7 @@ fn cancelled_upgrade(stage: &Stage) {
     let other = reader.acquire(0, S).unwrap();
     let reader = reader.spawn(move |mut reader| {
         reader.release(0, other);
-        let lock = reader.acquire(0, S);
-        reader.use_up(0, lock);
+        reader.visit(0, S);
     });
     let upgraded = main.upgrade_or_cancel(0, &mut lock, X).is_ok();
     assert_eq!(lock.mode(), if upgraded { X } else { S });
@@ -342,11 +329,24 @@ pub(super) fn both(actor: &mut Actor, [one, other]: [u8; 2]) -> Result<(), Refus
     refused.map_or(Ok(()), Err)
 }
 
-fn opposite_orders(stage: &Stage) {
+/// Two owners lock two keys in opposite orders. Only the younger may be refused, and only in this way.
+fn cross_keys(stage: &Stage, refusal: Refused, rule: &str) {
     let (mut main, other) = (stage.actor(), stage.actor());
     let other = other.spawn(|mut actor| both(&mut actor, [1, 0]));
-    assert_eq!(both(&mut main, [0, 1]), Ok(()), "only the youngest of a circle is refused");
-    assert!(matches!(other.join().unwrap(), Ok(()) | Err(Refused::Deadlock)));
+    assert_eq!(both(&mut main, [0, 1]), Ok(()), "{rule}");
+    assert!([Ok(()), Err(refusal)].contains(&other.join().unwrap()));
+}
+
+fn opposite_orders(stage: &Stage) {
+    cross_keys(stage, Refused::Deadlock, "only the youngest of a circle is refused");
+}
+
+fn wait_die(stage: &Stage) {
+    cross_keys(stage, Refused::Died, "the oldest never dies");
+}
+
+fn wound_wait(stage: &Stage) {
+    cross_keys(stage, Refused::Wounded, "the oldest is never wounded");
 }
 
 fn victim_against_grant(stage: &Stage) {
@@ -357,8 +357,7 @@ fn victim_against_grant(stage: &Stage) {
     let theirs = third.acquire(1, S).unwrap();
     let leaves = other.spawn(move |other| other.release(1, shared));
     let third = third.spawn(move |mut third| {
-        let lock = third.acquire(0, S);
-        third.use_up(0, lock);
+        third.visit(0, S);
         third.release(1, theirs);
     });
     let lock = main.acquire(1, X);
@@ -377,8 +376,7 @@ fn victim_against_timeout(stage: &Stage) {
     let mine = main.acquire(0, X).unwrap();
     let theirs = other.acquire(1, X).unwrap();
     let other = other.spawn(move |mut other| {
-        let lock = other.acquire(0, X);
-        other.use_up(0, lock);
+        other.visit(0, X);
         other.release(1, theirs);
     });
     let lock = main.acquire_until(1, X, &deadline);
@@ -396,8 +394,7 @@ fn circle_through_a_queue(stage: &Stage) {
     let theirs = third.acquire(1, X).unwrap();
     let second = once(second, X);
     let third = third.spawn(move |mut third| {
-        let lock = third.acquire(0, S);
-        third.use_up(0, lock);
+        third.visit(0, S);
         third.release(1, theirs);
     });
     let lock = first.acquire(1, X);
@@ -438,8 +435,7 @@ fn try_upgrade(stage: &Stage) {
     let other = reader.acquire(0, S).unwrap();
     let reader = reader.spawn(move |mut reader| {
         reader.release(0, other);
-        let lock = reader.acquire(0, X);
-        reader.use_up(0, lock);
+        reader.visit(0, X);
     });
     let upgraded = main.try_upgrade(0, &mut lock, X);
     assert!(matches!(upgraded, Ok(()) | Err(Refused::WouldWait)));
@@ -469,32 +465,16 @@ fn without_owner(stage: &Stage) {
     other.join().unwrap();
 }
 
-fn wait_die(stage: &Stage) {
-    let (mut main, other) = (stage.actor(), stage.actor());
-    let other = other.spawn(|mut actor| both(&mut actor, [1, 0]));
-    assert_eq!(both(&mut main, [0, 1]), Ok(()), "the oldest never dies");
-    assert!(matches!(other.join().unwrap(), Ok(()) | Err(Refused::Died)));
-}
-
-fn wound_wait(stage: &Stage) {
-    let (mut main, other) = (stage.actor(), stage.actor());
-    let other = other.spawn(|mut actor| both(&mut actor, [1, 0]));
-    assert_eq!(both(&mut main, [0, 1]), Ok(()), "the oldest is never wounded");
-    assert!(matches!(other.join().unwrap(), Ok(()) | Err(Refused::Wounded)));
-}
-
 fn wound_against_grant(stage: &Stage) {
     let (mut main, mut holder, mut young) = (stage.actor(), stage.actor(), stage.actor());
     let theirs = young.acquire(1, X).unwrap();
     let held = holder.acquire(0, X).unwrap();
     let holder = holder.spawn(move |holder| holder.release(0, held));
     let young = young.spawn(move |mut young| {
-        let lock = young.acquire(0, X);
-        young.use_up(0, lock);
+        young.visit(0, X);
         young.release(1, theirs);
     });
-    let lock = main.acquire(1, X);
-    main.use_up(1, lock);
+    main.visit(1, X);
     holder.join().unwrap();
     young.join().unwrap();
 }

@@ -41,8 +41,7 @@ fn overtake_thread(stage: &Stage) {
     let lock = main.acquire(0, X).unwrap();
     let other = once(other, X);
     main.release(0, lock);
-    let lock = main.acquire(0, X);
-    main.use_up(0, lock);
+    main.visit(0, X);
     other.join().unwrap();
 }
 

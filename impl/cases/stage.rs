@@ -306,6 +306,12 @@ impl Actor {
         self.responded(call, Ok(Answer::Done));
     }
 
+    /// Locks a key, and releases it if it was granted.
+    pub(super) fn visit(&mut self, key: u8, mode: Mode) {
+        let lock = self.acquire(key, mode);
+        self.use_up(key, lock);
+    }
+
     /// Uses and releases a lock, if it was granted.
     pub(super) fn use_up(&self, key: u8, lock: Result<Lock, Refused>) {
         if let Ok(lock) = lock {

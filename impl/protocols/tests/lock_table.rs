@@ -86,10 +86,9 @@ fn threads_never_meet_in_modes_that_conflict() {
 /// Owners that lock two keys in any order are refused now and then, retry, and all come to an end.
 fn transfers_end(policy: Policy, fairness: Fairness) {
     let table = LockTable::with_fairness(Config { policy, ..Config::default() }, fairness, RandomState::new());
-    let refused = AtomicUsize::new(0);
     thread::scope(|scope| {
         for thread in 0..4_u64 {
-            let (table, refused) = (&table, &refused);
+            let table = &table;
             scope.spawn(move || {
                 let mut owner = table.owner();
                 let mut draw = thread + 1;
@@ -97,7 +96,7 @@ fn transfers_end(policy: Policy, fairness: Fairness) {
                     draw = draw.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
                     let (one, other) = ((draw >> 33) % 3, (draw >> 40) % 3);
                     loop {
-                        let both = || -> Result<_, Refused> {
+                        let mut both = || -> Result<_, Refused> {
                             let mut first = owner.acquire(one, Mode::S)?;
                             if one == other {
                                 owner.upgrade(&mut first, Mode::X)?;
@@ -105,13 +104,9 @@ fn transfers_end(policy: Policy, fairness: Fairness) {
                             }
                             Ok((first, Some(owner.acquire(other, Mode::X)?)))
                         };
-                        let mut both = both;
                         match both() {
                             Ok(guards) => break drop(guards),
-                            Err(Refused::Deadlock | Refused::Died | Refused::Wounded) => {
-                                refused.fetch_add(1, Ordering::Relaxed);
-                                thread::yield_now();
-                            }
+                            Err(Refused::Deadlock | Refused::Died | Refused::Wounded) => thread::yield_now(),
                             Err(other) => panic!("{other}"),
                         }
                     }
@@ -160,15 +155,12 @@ fn first_come_first_served() {
     let served = Arc::new(Mutex::new(Vec::new()));
     let threads: Vec<_> = (0..4)
         .map(|place| {
-            let (table, order) = (Arc::clone(&table), Arc::clone(&served));
+            let (shared, order) = (Arc::clone(&table), Arc::clone(&served));
             let mode = if place % 2 == 0 { Mode::X } else { Mode::U };
-            let waits = thread::spawn({
-                let table = Arc::clone(&table);
-                move || {
-                    let guard = table.acquire("k", mode);
-                    order.lock().unwrap().push(place);
-                    drop(guard);
-                }
+            let waits = thread::spawn(move || {
+                let guard = shared.acquire("k", mode);
+                order.lock().unwrap().push(place);
+                drop(guard);
             });
             while modes_of(&table, "k").1.len() <= place {
                 thread::yield_now();

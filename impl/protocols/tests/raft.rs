@@ -36,6 +36,29 @@ fn append(previous: u64, count: usize, commit: u64, stamp: Stamp) -> Message<u8>
     Message::AppendEntries { term: 1, previous, previous_term: previous.min(1), entries, commit, stamp }
 }
 
+/// Returns a message of the leader of a term with the first entries of the log.
+fn first_entries(term: u64, payloads: Vec<Payload<u8>>, commit: u64) -> Message<u8> {
+    let entries = payloads.into_iter().map(|payload| Entry { term, payload }).collect();
+    Message::AppendEntries { term, previous: 0, previous_term: 0, entries, commit, stamp: in_round(0) }
+}
+
+/// Returns the acknowledgement of a follower in term 1.
+fn matches(index: u64) -> Message<u8> {
+    Message::Match { term: 1, index, stamp: in_round(0) }
+}
+
+fn propose(commands: &[u8]) -> Input<Server> {
+    Input::Request(Request::Propose(commands.to_vec().into()))
+}
+
+fn read(reads: &[u64]) -> Input<Server> {
+    Input::Request(Request::Read(reads.to_vec()))
+}
+
+fn send(to: u16, message: Message<u8>) -> Output<Server> {
+    Output::Send { to: NodeId(to), message }
+}
+
 /// A server with its disk, which syncs after every step.
 struct Running {
     server: Server,
@@ -90,7 +113,7 @@ impl Running {
 fn a_single_server_commits_what_it_is_asked_for() {
     let mut running = Running::new(1);
     running.take(Input::Fired(Timer::Election));
-    let outputs = running.take(Input::Request(Request::Propose(vec![7, 8].into())));
+    let outputs = running.take(propose(&[7, 8]));
     let commands = vec![Some(7), Some(8)].into();
     assert!(outputs.contains(&Output::Reply(Reply::Committed { first: 2, commands })), "{outputs:?}");
 }
@@ -98,11 +121,10 @@ fn a_single_server_commits_what_it_is_asked_for() {
 #[test]
 fn a_follower_says_who_leads() {
     let mut running = Running::new(3);
-    let asked = || Input::Request(Request::Propose(vec![7].into()));
     let refused = |leader| vec![Output::Reply(Reply::NotLeader { commands: vec![7].into(), leader })];
-    assert_eq!(running.take(asked()), refused(None));
+    assert_eq!(running.take(propose(&[7])), refused(None));
     running.receive(2, append(0, 0, 0, in_round(0)));
-    assert_eq!(running.take(asked()), refused(Some(NodeId(2))));
+    assert_eq!(running.take(propose(&[7])), refused(Some(NodeId(2))));
 }
 
 /// "If the logs have last entries with different terms, then the log with the later term is more up-to-date. If the
@@ -110,18 +132,13 @@ fn a_follower_says_who_leads() {
 /// 5.4.1)
 #[test]
 fn a_vote_compares_the_last_term_before_the_length() {
-    let disk = {
-        let mut running = Running::new(3);
-        let entries = vec![Entry { term: 2, payload: Payload::Blank }; 2].into();
-        let stamp = in_round(0);
-        running
-            .receive(2, Message::AppendEntries { term: 2, previous: 0, previous_term: 0, entries, commit: 0, stamp });
-        running.disk
-    };
+    let mut voter = Running::new(3);
+    voter.receive(2, first_entries(2, vec![Payload::Blank; 2], 0));
+    let disk = voter.disk;
     for (last_term, last, granted) in [(1, 5, false), (2, 1, false), (2, 2, true), (3, 1, true)] {
         let mut running = Running { server: Server::recover(&config(3), &disk).0, disk: Vec::new() };
         let outputs = running.receive(1, Message::RequestVote { term: 4, last, last_term, transfer: false });
-        let answer = Output::Send { to: NodeId(1), message: Message::RequestVoteResponse { term: 4, granted } };
+        let answer = send(1, Message::RequestVoteResponse { term: 4, granted });
         assert!(outputs.contains(&answer), "last entry {last} of term {last_term}: {outputs:?}");
     }
 }
@@ -130,16 +147,11 @@ fn a_vote_compares_the_last_term_before_the_length() {
 #[test]
 fn a_leader_sends_entries_before_they_are_durable() {
     let mut running = Running::elected();
-    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
-    let mut effects = running.server.step(Time::default(), Input::Request(Request::Propose(vec![7].into())));
+    running.receive(1, matches(1));
+    let mut effects = running.server.step(Time::default(), propose(&[7]));
     let is_append = |output: &Output<Server>| matches!(output, Output::Send { to: NodeId(1), message: Message::AppendEntries { entries, .. } } if entries.len() == 1);
     assert!(effects.take_early().iter().any(is_append));
-    assert!(
-        running
-            .receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) })
-            .iter()
-            .all(|output| !is_committed(output))
-    );
+    assert!(running.receive(1, matches(2)).iter().all(|output| !is_committed(output)));
     let outputs = effects.release(&mut MemoryLog::new()).expect("it is in memory");
     let durable = outputs.into_iter().find_map(|output| match output {
         Output::Send { to: NodeId(0), message } => Some(message),
@@ -151,19 +163,14 @@ fn a_leader_sends_entries_before_they_are_durable() {
 #[test]
 fn a_leader_hands_over_to_a_server_that_has_its_log() {
     let mut running = Running::elected();
-    let told = |outputs: &[Output<Server>]| {
-        outputs
-            .iter()
-            .any(|output| matches!(output, Output::Send { to: NodeId(1), message: Message::TimeoutNow { term: 1 } }))
-    };
+    let told = |outputs: &[Output<Server>]| outputs.contains(&send(1, Message::TimeoutNow { term: 1 }));
     assert!(!told(&running.take(Input::Request(Request::Transfer(NodeId(1))))));
-    assert!(told(&running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) })));
-    let asked = || Input::Request(Request::Propose(vec![7].into()));
+    assert!(told(&running.receive(1, matches(1))));
     let refused = Output::Reply(Reply::NotLeader { commands: vec![7].into(), leader: Some(NodeId(1)) });
-    assert_eq!(running.take(asked()), [refused]);
+    assert_eq!(running.take(propose(&[7])), [refused]);
     assert!(told(&running.take(Input::Fired(Timer::Heartbeat))), "the message can be lost");
     running.take(Input::Fired(Timer::Transfer));
-    assert_eq!((running.take(asked()).len(), running.server.log().last()), (1, 2), "it goes on to lead");
+    assert_eq!((running.take(propose(&[7])).len(), running.server.log().last()), (1, 2), "it goes on to lead");
 }
 
 /// Servers that hear from the leader would refuse a pre-vote.
@@ -173,7 +180,7 @@ fn a_server_that_is_to_lead_stands_without_a_pre_vote() {
     running.receive(2, append(0, 0, 0, in_round(0)));
     let outputs = running.receive(2, Message::TimeoutNow { term: 1 });
     let request = Message::RequestVote { term: 2, last: 0, last_term: 0, transfer: true };
-    assert!(outputs.contains(&Output::Send { to: NodeId(1), message: request }), "{outputs:?}");
+    assert!(outputs.contains(&send(1, request)), "{outputs:?}");
     assert!(running.receive(2, Message::TimeoutNow { term: 1 }).is_empty(), "the message is late");
 }
 
@@ -181,16 +188,15 @@ fn a_server_that_is_to_lead_stands_without_a_pre_vote() {
 #[test]
 fn a_leader_answers_reads_when_a_quorum_has_answered() {
     let mut running = Running::elected();
-    let read = |id| Input::Request(Request::Read(vec![id]));
-    assert!(running.take(read(7)).is_empty(), "it has committed nothing in its own term");
+    assert!(running.take(read(&[7])).is_empty(), "it has committed nothing in its own term");
     let round = |outputs: &[Output<Server>]| {
         outputs.iter().find_map(|output| match output {
             Output::Send { message: Message::AppendEntries { stamp, .. }, .. } => Some(stamp.round),
             _ => None,
         })
     };
-    assert_eq!(round(&running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) })), Some(1));
-    running.take(read(8));
+    assert_eq!(round(&running.receive(1, matches(1))), Some(1));
+    running.take(read(&[8]));
     let readable = |reads: &[u64]| Output::Reply(Reply::Readable(reads.to_vec()));
     let outputs = running.receive(2, Message::Match { term: 1, index: 1, stamp: in_round(1) });
     assert!(outputs.contains(&readable(&[7])) && round(&outputs) == Some(2), "{outputs:?}");
@@ -267,7 +273,7 @@ fn inputs() -> impl Strategy<Value = Input<Server>> {
         4 => (1..3_u16, messages()).prop_map(|(from, message)| Input::Receive { from: NodeId(from), message }),
         1 => (0..3_u8).prop_map(|count| Input::Request(Request::Propose((0..count).collect()))),
         1 => (0..6_u64).prop_map(compact),
-        1 => any::<u64>().prop_map(|read| Input::Request(Request::Read(vec![read]))),
+        1 => any::<u64>().prop_map(|id| read(&[id])),
         1 => (0..4_u16).prop_map(|to| Input::Request(Request::Transfer(NodeId(to)))),
         1 => (servers(), servers()).prop_map(|(voters, learners)| {
             Input::Request(Request::SetMembers { voters, learners })
@@ -320,9 +326,9 @@ fn parts(outputs: &[Output<Server>]) -> Vec<(u64, Vec<u8>, bool)> {
 /// A leader of term 1 whose log is a snapshot up to entry 4, which server 2 has.
 fn compacted() -> Running {
     let mut running = Running::elected();
-    running.take(Input::Request(Request::Propose(vec![7, 8, 9].into())));
-    running.receive(2, Message::Match { term: 1, index: 1, stamp: in_round(0) });
-    running.receive(2, Message::Match { term: 1, index: 4, stamp: in_round(0) });
+    running.take(propose(&[7, 8, 9]));
+    running.receive(2, matches(1));
+    running.receive(2, matches(4));
     assert_eq!(running.server.commit(), 4);
     running.take(compact(5));
     assert_eq!(running.server.log().start(), 0, "entry 5 is not committed");
@@ -354,7 +360,7 @@ fn a_snapshot_arrives_in_parts_that_can_be_lost() {
     assert!(parts(&running.receive(1, next(3, true))).is_empty(), "the gap is known");
     // The follower has crashed, and begins again.
     assert_eq!(parts(&running.receive(1, next(0, true))), first);
-    running.receive(1, Message::Match { term: 1, index: 4, stamp: in_round(0) });
+    running.receive(1, matches(4));
     let progress = running.server.progress(NodeId(1)).expect("it leads");
     assert_eq!((progress.state, progress.next), (ProgressState::Replicate, 5));
 }
@@ -371,18 +377,16 @@ fn a_follower_continues_from_a_snapshot() {
         is_last: end == 4,
     };
     let mut running = Running::new(3);
-    let wants =
-        |offset, gap| vec![Output::Send { to: NodeId(2), message: Message::NextPart { index: 4, offset, gap } }];
+    let wants = |offset, gap| vec![send(2, Message::NextPart { index: 4, offset, gap })];
     assert_eq!(running.receive(2, part(3, 4)), wants(0, true));
     assert_eq!(running.receive(2, part(0, 3)), wants(3, false));
     let restored = Output::Reply(Reply::Restored { index: 4, snapshot: snapshot(4) });
     let outputs = running.receive(2, part(3, 4));
     assert!(outputs.contains(&restored), "{outputs:?}");
-    let matches =
-        |index| Output::Send { to: NodeId(2), message: Message::Match { term: 2, index, stamp: in_round(0) } };
-    assert!(outputs.contains(&matches(4)));
+    let has_all = send(2, Message::Match { term: 2, index: 4, stamp: in_round(0) });
+    assert!(outputs.contains(&has_all));
     // It has the entry, so it needs no snapshot.
-    assert!(running.receive(2, part(0, 3)).contains(&matches(4)));
+    assert!(running.receive(2, part(0, 3)).contains(&has_all));
 
     let (recovered, effects) = Server::recover(&config(3), &running.disk);
     assert_eq!((recovered.log(), recovered.commit()), (running.server.log(), 4));
@@ -405,13 +409,11 @@ fn a_follower_keeps_its_latest_entries() {
 #[test]
 fn a_follower_answers_reads_that_the_leader_confirms() {
     let mut running = Running::new(3);
-    let read = || Input::Request(Request::Read(vec![7]));
-    assert_eq!(running.take(read()), [Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None })]);
+    assert_eq!(running.take(read(&[7])), [Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None })]);
     running.receive(2, append(0, 1, 0, in_round(0)));
-    let asks =
-        |reads: &[u64]| Output::Send { to: NodeId(2), message: Message::ReadIndex { term: 1, reads: reads.into() } };
-    assert!(running.take(read()).contains(&asks(&[7])));
-    assert!(running.take(Input::Request(Request::Read(vec![8, 9]))).is_empty());
+    let asks = |reads: &[u64]| send(2, Message::ReadIndex { term: 1, reads: reads.into() });
+    assert!(running.take(read(&[7])).contains(&asks(&[7])));
+    assert!(running.take(read(&[8, 9])).is_empty());
     assert!(running.take(Input::Fired(Timer::Read)).contains(&asks(&[7])));
     let response = || Message::ReadIndexResponse { term: 1, reads: vec![7], index: 1 };
     assert_eq!(running.receive(2, response()), [Output::Disarm(Timer::Read)]);
@@ -426,16 +428,16 @@ fn a_leader_answers_reads_at_once_while_it_has_a_lease() {
     let lease = Some(Duration::from_millis(200));
     let mut running = Running::with(&changed(|config| config.lease = lease));
     running.elect();
-    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    running.receive(1, matches(1));
     let answers = |running: &mut Running, millis: u64| {
         let now = Time::default() + Duration::from_millis(millis);
-        let effects = running.server.step(now, Input::Request(Request::Read(vec![millis])));
+        let effects = running.server.step(now, read(&[millis]));
         let outputs = effects.release(&mut MemoryLog::new()).expect("it is in memory");
         outputs.contains(&Output::Reply(Reply::Readable(vec![millis])))
     };
     assert!(!answers(&mut running, 1));
     let stamp = Stamp { round: 1, sent: Some(Time::default()) };
-    let heartbeat = Output::Send { to: NodeId(1), message: append(1, 0, 1, stamp) };
+    let heartbeat = send(1, append(1, 0, 1, stamp));
     assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&heartbeat));
     running.receive(1, Message::Match { term: 1, index: 1, stamp });
     assert!(answers(&mut running, 199) && !answers(&mut running, 200));
@@ -450,7 +452,7 @@ fn a_server_that_has_promised_a_lease_does_not_vote() {
     let config = changed(|config| config.lease = Some(Duration::from_millis(200)));
     let mut running = Running::with(&config);
     let asked = Stamp { round: 0, sent: Some(Time::default()) };
-    let answer = |stamp| Output::Send { to: NodeId(2), message: Message::Match { term: 1, index: 1, stamp } };
+    let answer = |stamp| send(2, Message::Match { term: 1, index: 1, stamp });
     assert!(Running::new(3).receive(2, append(0, 1, 0, asked)).contains(&answer(in_round(0))), "it has no leases");
     running.receive(2, append(0, 1, 0, in_round(0)));
     let renewed = Output::Arm { timer: Timer::Silence, wait: Wait::of(Duration::from_millis(300)) };
@@ -461,17 +463,17 @@ fn a_server_that_has_promised_a_lease_does_not_vote() {
     assert!(restarted.receive(1, request()).is_empty());
     restarted.take(Input::Fired(Timer::Silence));
     let vote = Message::RequestVoteResponse { term: 2, granted: true };
-    assert!(restarted.receive(1, request()).contains(&Output::Send { to: NodeId(1), message: vote }));
+    assert!(restarted.receive(1, request()).contains(&send(1, vote)));
 }
 
 #[test]
 fn a_leader_without_a_quorum_refuses_commands_in_the_end() {
     let mut running = Running::elected();
-    running.take(Input::Request(Request::Propose(vec![7; 9].into())));
-    let outputs = running.take(Input::Request(Request::Propose(vec![8].into())));
+    running.take(propose(&[7; 9]));
+    let outputs = running.take(propose(&[8]));
     assert_eq!((outputs, running.server.log().last()), (vec![Output::Reply(Reply::Busy(vec![8].into()))], 10));
-    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
-    running.take(Input::Request(Request::Propose(vec![8].into())));
+    running.receive(1, matches(2));
+    running.take(propose(&[8]));
     assert_eq!(running.server.log().last(), 11);
 }
 
@@ -479,12 +481,8 @@ fn a_leader_without_a_quorum_refuses_commands_in_the_end() {
 #[test]
 fn a_server_goes_on_after_the_loss_of_a_quorum() {
     let mut lost = Running::new(3);
-    let entries =
-        vec![Entry { term: 1, payload: Payload::Blank }, Entry { term: 1, payload: Payload::Command(7) }].into();
-    lost.receive(
-        2,
-        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 1, stamp: in_round(0) },
-    );
+    lost.receive(2, first_entries(1, vec![Payload::Blank, Payload::Command(7)], 1));
+
     let alone = Membership::new([NodeId(0)], []);
     lost.disk.extend(replace_lost_quorum(&config(3), &lost.disk, alone.clone()));
 
@@ -493,8 +491,7 @@ fn a_server_goes_on_after_the_loss_of_a_quorum() {
     let outputs = running.take(Input::Fired(Timer::Election));
     let commands = vec![None, Some(7), None, None].into();
     assert!(outputs.contains(&Output::Reply(Reply::Committed { first: 1, commands })), "{outputs:?}");
-    let grow = Request::SetMembers { voters: [NodeId(0), NodeId(3)].into(), learners: BTreeSet::new() };
-    assert_eq!(members_sent(&running.take(Input::Request(grow)), 3), [Membership::new([NodeId(0)], [NodeId(3)])]);
+    assert_eq!(members_sent(&running.take(set_members(&[0, 3], &[])), 3), [Membership::new([NodeId(0)], [NodeId(3)])]);
 }
 
 /// Returns the members that the outputs tell server `to` about.
@@ -517,9 +514,7 @@ fn members_change_in_steps() {
     let servers = |ids: &[u16]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let of = |voters: &[u16], learners: &[u16]| Membership::new(servers(voters), servers(learners));
     let mut running = Running::elected();
-    let matches = |index| Message::Match { term: 1, index, stamp: in_round(0) };
-    let replace = Request::SetMembers { voters: servers(&[1, 2, 3]), learners: BTreeSet::new() };
-    assert!(running.take(Input::Request(replace)).is_empty(), "it has committed nothing in its own term");
+    assert!(running.take(set_members(&[1, 2, 3], &[])).is_empty(), "it has committed nothing in its own term");
 
     assert_eq!(members_sent(&running.receive(1, matches(1)), 3), [of(&[0, 1, 2], &[3])]);
     assert!(members_sent(&running.receive(1, matches(2)), 1).is_empty(), "server 3 lacks the log");
@@ -545,10 +540,7 @@ fn a_server_that_joins_does_not_stand_for_election() {
     running.take(Input::Fired(Timer::Election));
     assert_eq!(running.server.term(), 0);
     let members = Membership::new([NodeId(0), NodeId(1)], []);
-    let entries = vec![Entry { term: 1, payload: Payload::Membership(Box::new(members.clone())) }].into();
-    let message =
-        Message::AppendEntries { term: 1, previous: 0, previous_term: 0, entries, commit: 0, stamp: in_round(0) };
-    running.receive(1, message);
+    running.receive(1, first_entries(1, vec![Payload::Membership(Box::new(members.clone()))], 0));
     assert_eq!(running.server.members(), &members);
     running.take(Input::Fired(Timer::Election));
     assert!(matches!(running.server.role(), Role::PreCandidate(_)));
@@ -564,11 +556,10 @@ fn a_learner_that_is_down_is_not_promoted() {
     let mut running = Running::new(1);
     running.take(Input::Fired(Timer::Election));
     running.take(set_members(&[0], &[1]));
-    let answer = || Message::Match { term: 1, index: 2, stamp: in_round(0) };
-    running.receive(1, answer());
+    running.receive(1, matches(2));
     running.take(set_members(&[0, 1], &[]));
     assert!(!running.server.members().is_voter(NodeId(1)));
-    running.receive(1, answer());
+    running.receive(1, matches(2));
     assert!(running.server.members().is_voter(NodeId(1)));
 }
 
@@ -577,19 +568,19 @@ fn a_learner_that_lacks_compacted_entries_is_not_promoted() {
     let mut running = Running::new(1);
     running.take(Input::Fired(Timer::Election));
     running.take(set_members(&[0, 1], &[]));
-    running.take(Input::Request(Request::Propose([7].into())));
+    running.take(propose(&[7]));
     running.take(compact(3));
-    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
+    running.receive(1, matches(2));
     assert_eq!(running.server.members().learners(), [NodeId(1)]);
 }
 
 #[test]
 fn a_read_is_answered_after_all_other_voters_have_left() {
     let mut running = Running::elected();
-    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
+    running.receive(1, matches(1));
     running.take(set_members(&[0], &[]));
-    running.take(Input::Request(Request::Read(vec![7])));
-    running.receive(1, Message::Match { term: 1, index: 2, stamp: in_round(0) });
+    running.take(read(&[7]));
+    running.receive(1, matches(2));
     assert!(running.take(Input::Fired(Timer::Heartbeat)).contains(&Output::Reply(Reply::Readable(vec![7]))));
 }
 
@@ -597,7 +588,7 @@ fn a_read_is_answered_after_all_other_voters_have_left() {
 fn a_learner_without_a_leader_refuses_its_reads() {
     let mut running = Running::with(&changed(|config| config.members = Membership::new([NodeId(2)], [NodeId(0)])));
     running.receive(2, append(0, 1, 1, in_round(0)));
-    running.take(Input::Request(Request::Read(vec![7])));
+    running.take(read(&[7]));
     running.take(Input::Fired(Timer::Silence));
     let refused = Output::Reply(Reply::ReadRefused { reads: vec![7], leader: None });
     assert!(running.take(Input::Fired(Timer::Election)).contains(&refused));
@@ -606,8 +597,8 @@ fn a_learner_without_a_leader_refuses_its_reads() {
 #[test]
 fn a_follower_that_has_lost_its_disk_is_probed_once_per_heartbeat() {
     let mut running = Running::elected();
-    running.receive(1, Message::Match { term: 1, index: 1, stamp: in_round(0) });
-    running.take(Input::Request(Request::Propose([7].into())));
+    running.receive(1, matches(1));
+    running.take(propose(&[7]));
     let refusal = |index| Message::Mismatch { term: 1, index, hint: 0, hint_term: 0, stamp: in_round(0) };
     assert_eq!([2, 1].map(|index| running.receive(1, refusal(index)).len()), [1, 0]);
 }
