@@ -16,10 +16,13 @@ mod store;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod wal;
 
+use proofmark_impl::Planted;
 use proofmark_sim::internal::GAP_OF_PLATFORM;
 use proofmark_sim::{FaultKind, Simulation, Verdict};
 use std::cell::Cell;
-use std::fmt::Display;
+use std::fmt::{Debug, Display};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use tokio::runtime::{Builder, Runtime};
 
 /// Restricts a simulation of the store's nodes to the faults that these tests examine.
 fn with_faults_of_nodes(simulation: Simulation) -> Simulation {
@@ -32,6 +35,19 @@ fn assert_killed(mutant: Simulation, property: &str) {
     let report = mutant.seeds(MUTANT_SEEDS).shrinking(false).run();
     println!("{report}");
     assert_eq!((report.verdict(), report.rule()), (Verdict::Violated, Some(property)));
+}
+
+/// Checks that a test panics with a bug, and that its report has all these parts.
+#[track_caller]
+fn assert_reports<B: Copy + Debug>(bug: B, test: impl FnOnce(Planted<B>), evidence: &[&str]) {
+    let Err(panic) = catch_unwind(AssertUnwindSafe(|| test(Planted::some(bug)))) else { panic!("{bug:?} survives") };
+    let report = panic.downcast::<String>().unwrap();
+    assert!(evidence.iter().all(|part| report.contains(part)), "{bug:?} must show {evidence:?}:\n{report}");
+}
+
+/// Returns a runtime whose clock moves only when all tasks wait.
+fn paused_runtime() -> Runtime {
+    Builder::new_current_thread().enable_time().start_paused(true).build().unwrap()
 }
 
 /// Reports a violation, unless the run has a mutant that must be killed by another property.

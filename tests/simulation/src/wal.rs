@@ -11,7 +11,6 @@ use proofmark_sim::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Result, States};
 use std::fs;
-use std::panic::catch_unwind;
 use std::path::Path;
 
 #[test]
@@ -51,14 +50,9 @@ fn failed_syncs_kill_their_mutants() {
     assert_killed(Bug::FailedSyncRetried, failed_syncs, &["after a failed call and a crash", "discards the data"]);
 }
 
-/// Checks that a test finds a bug, and that its report has all these parts.
 #[track_caller]
 fn assert_killed(bug: Bug, test: fn(Planted<Bug>) -> CrashTest<Log, Node>, evidence: &[&str]) {
-    let Err(panic) = catch_unwind(|| test(Planted::some(bug)).max_failures(1).assert_ok()) else {
-        panic!("{bug:?} survives")
-    };
-    let report = panic.downcast::<String>().unwrap();
-    assert!(evidence.iter().all(|part| report.contains(part)), "{bug:?} must show {evidence:?}:\n{report}");
+    crate::assert_reports(bug, |planted| _ = test(planted).max_failures(1).assert_ok(), evidence);
 }
 
 /// A later write to the same page restores what a failed sync has discarded, so this test needs long frames.

@@ -3,8 +3,8 @@
 //! One transaction runs at a time, at two resources. The test answers each prepare, so it can take effect before or
 //! after a failure of its call, a timeout, a cancellation or a power loss. A committed branch can reappear.
 
-use super::assert_killed;
 use super::database::{Database, Health, TIMEOUT, Vote, options, settle};
+use crate::assert_reports;
 use proofmark_impl::Planted;
 use proofmark_impl::coordinator::{Bug, Committed, Coordinator, Error, Participant, Resources};
 use proofmark_impl::two_phase::Decision;
@@ -12,7 +12,6 @@ use proofmark_impl::wal::testing::SimulatedDisk;
 use proofmark_testing::drive;
 use proofmark_testing::driver::{Result, States};
 use proofmark_testing::stateright::{Model, Property};
-use tokio::runtime::Builder;
 use tokio::task::JoinHandle;
 
 #[test]
@@ -22,13 +21,13 @@ fn the_coordinator_follows_its_model() {
 
 #[test]
 fn the_model_kills_its_mutants() {
-    assert_killed(Bug::ListsOnlyOnce, test, &["diverges", "Wait", "branches"]);
-    assert_killed(Bug::CompactionLosesDecisions, test, &["diverges", "BreakWest", "PowerLoss", "branches"]);
+    assert_reports(Bug::ListsOnlyOnce, test, &["diverges", "Wait", "branches"]);
+    assert_reports(Bug::CompactionLosesDecisions, test, &["diverges", "BreakWest", "PowerLoss", "branches"]);
 }
 
 fn test(planted: Planted<Bug>) {
     drive!(Transactions)
-        .runtime(|run| Builder::new_current_thread().enable_time().start_paused(true).build().unwrap().block_on(run))
+        .runtime(|run| crate::paused_runtime().block_on(run))
         .create_async(async move |_| System::open(SimulatedDisk::new(0), Default::default(), planted).await)
         .perform_async(async |system, action, _| system.perform(*action).await)
         .agree(System::agree)

@@ -3,7 +3,7 @@
 //! The resources keep their transactions on the simulated disk too. So the power also fails between any two of their
 //! calls, and each of those calls fails once.
 
-use super::assert_killed;
+use crate::assert_reports;
 use proofmark_impl::Planted;
 use proofmark_impl::coordinator::{Bug, Coordinator, Error, Options, Participant, Resource, ResourceError, Resources};
 use proofmark_sim::FaultKind;
@@ -25,10 +25,10 @@ fn transactions_are_atomic_at_every_crash_point() {
 
 #[test]
 fn crashes_kill_their_mutants() {
-    assert_killed(Bug::CommitBeforeSync, test, &["after a crash", "committed at each resource"]);
+    assert_reports(Bug::CommitBeforeSync, test, &["after a crash", "committed at each resource"]);
     // Failed calls come last, so this takes as long as the whole test.
     if is_deep() {
-        assert_killed(Bug::FailedSyncReportedAsAbort, test, &["after a failed call", "committed at each resource"]);
+        assert_reports(Bug::FailedSyncReportedAsAbort, test, &["after a failed call", "committed at each resource"]);
     } else {
         leave_to_deep(&["the mutant FailedSyncReportedAsAbort".to_owned()]);
     }

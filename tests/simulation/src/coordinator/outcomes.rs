@@ -1,14 +1,13 @@
 //! Branches that outlive their commit records, and logs that lack records. The coordinator knows the outcome of each,
 //! or leaves it in doubt.
 
-use super::assert_killed;
 use super::database::{Database, Health, TIMEOUT, Vote, options, settle};
 use super::scenarios::{BOTH, Bank, leave_unfinished_commit};
+use crate::assert_reports;
 use proofmark_impl::Planted;
 use proofmark_impl::coordinator::{Bug, Error, InDoubt, Resource};
 use proofmark_impl::wal::testing::SimulatedDisk;
 use std::path::Path;
-use tokio::runtime::Builder;
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -26,15 +25,11 @@ async fn a_commit_that_another_server_has_confirmed_is_finished_at_its_own() {
 #[test]
 fn branches_that_reappear_get_their_outcomes_again() {
     block_on(lose_outcomes(Planted::none()));
-    assert_killed(Bug::CompactionLosesHistory, |bug| block_on(lose_outcomes(bug)), &["an outcome has changed"]);
+    assert_reports(Bug::CompactionLosesHistory, |bug| block_on(lose_outcomes(bug)), &["an outcome has changed"]);
 }
 
 async fn lose_outcomes(planted: Planted<Bug>) {
-    let [east, west]: [Database; 2] = Default::default();
-    let disk = SimulatedDisk::new(0);
-    let mut options = options(&disk);
-    options.planted = planted;
-    let bank = Bank::with_options(options, [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, disk, [east, west]) = Bank::start(|options| options.planted = planted).await;
     for _ in 0..50 {
         commit_and_abort(&bank).await;
     }
@@ -57,11 +52,7 @@ async fn lose_outcomes(planted: Planted<Bug>) {
 
 #[tokio::test(start_paused = true)]
 async fn the_history_is_bounded_and_what_it_has_dropped_stays_in_doubt() {
-    let [east, west]: [Database; 2] = Default::default();
-    let disk = SimulatedDisk::new(0);
-    let mut options = options(&disk);
-    options.history = 10;
-    let bank = Bank::with_options(options, [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, disk, [east, west]) = Bank::start(|options| options.history = 10).await;
     for _ in 0..400 {
         commit_and_abort(&bank).await;
     }
@@ -79,10 +70,7 @@ async fn the_history_is_bounded_and_what_it_has_dropped_stays_in_doubt() {
 
 #[tokio::test(start_paused = true)]
 async fn the_history_grows_while_a_resource_is_absent() {
-    let [east, west]: [Database; 2] = Default::default();
-    let mut options = options(&SimulatedDisk::new(0));
-    options.history = 2;
-    let bank = Bank::with_options(options, [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, _, [_, west]) = Bank::start(|options| options.history = 2).await;
     west.state().health = Health::Failing;
     bank.commit([(0, Vote::No), (1, Vote::Yes)]).await.unwrap_err();
     sleep(TIMEOUT).await;
@@ -100,7 +88,7 @@ async fn the_history_grows_while_a_resource_is_absent() {
 #[test]
 fn a_backup_of_a_running_coordinator_leaves_later_transactions_in_doubt() {
     block_on(restore_backup(Planted::none()));
-    assert_killed(Bug::TrustsCopy, |bug| block_on(restore_backup(bug)), &["a committed branch is aborted"]);
+    assert_reports(Bug::TrustsCopy, |bug| block_on(restore_backup(bug)), &["a committed branch is aborted"]);
 }
 
 async fn restore_backup(planted: Planted<Bug>) {
@@ -140,9 +128,7 @@ async fn restore_backup(planted: Planted<Bug>) {
 /// The close shows that the log has all commits of its last run.
 #[tokio::test(start_paused = true)]
 async fn a_copy_of_a_closed_log_knows_all_outcomes() {
-    let [east, west]: [Database; 2] = Default::default();
-    let disk = SimulatedDisk::new(0);
-    let bank = Bank::open(&disk, [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, disk, [east, west]) = Bank::start(|_| {}).await;
     west.state().health = Health::Failing;
     commit_and_abort(&bank).await;
     bank.coordinator.close().await.unwrap();
@@ -190,7 +176,7 @@ async fn a_branch_of_a_later_run_shows_that_the_log_is_older() {
 }
 
 fn block_on(test: impl Future<Output = ()>) {
-    Builder::new_current_thread().enable_time().start_paused(true).build().unwrap().block_on(test);
+    crate::paused_runtime().block_on(test);
 }
 
 /// Opens the coordinator, resolves and closes it. Returns the branches whose outcome is unknown.

@@ -43,8 +43,7 @@ async fn a_hanging_resource_delays_only_its_own_transactions() {
 
 #[tokio::test(start_paused = true)]
 async fn an_absent_resource_gets_only_listings_however_many_commits_wait_for_it() {
-    let [east, west]: [Database; 2] = Default::default();
-    let bank = Bank::open(&SimulatedDisk::new(0), [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, _, [_, west]) = Bank::start(|_| {}).await;
     west.state().health = Health::Failing;
     for _ in 0..200 {
         assert_eq!(bank.commit(BOTH).await.unwrap().unfinished, ["west"]);
@@ -86,9 +85,7 @@ fn a_checkpoint_makes_the_waiting_decisions_durable() {
 
 #[tokio::test(start_paused = true)]
 async fn a_full_disk_stops_the_coordinator_and_loses_no_commit() {
-    let [east, west]: [Database; 2] = Default::default();
-    let disk = SimulatedDisk::new(0);
-    let bank = Bank::open(&disk, [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, disk, [east, west]) = Bank::start(|_| {}).await;
     disk.set_capacity(disk.files().values().map(|file| file.len() as u64).sum());
     let mut commits = 0;
     while bank.commit(BOTH).await.is_ok() {
@@ -216,8 +213,7 @@ async fn a_directory_has_one_coordinator_until_that_is_closed_or_dropped() {
 
 #[tokio::test(start_paused = true)]
 async fn in_order_a_resource_is_called_only_after_the_one_before_it_has_prepared() {
-    let [east, west]: [Database; 2] = Default::default();
-    let bank = Bank::open(&SimulatedDisk::new(0), [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, _, [east, west]) = Bank::start(|_| {}).await;
     bank.coordinator.resolve().await.unwrap();
     let in_order = |vote| {
         let branches = [bank.participants[1].branch(vote), bank.participants[0].branch(Vote::Yes)];
@@ -234,8 +230,7 @@ async fn in_order_a_resource_is_called_only_after_the_one_before_it_has_prepared
 
 #[tokio::test(start_paused = true)]
 async fn a_panic_of_a_resource_aborts_only_its_transaction() {
-    let [east, west]: [Database; 2] = Default::default();
-    let bank = Bank::open(&SimulatedDisk::new(0), [("east", &east), ("west", &west)]).await.unwrap();
+    let (bank, _, [east, west]) = Bank::start(|_| {}).await;
     let error = bank.commit([(0, Vote::Yes), (1, Vote::Panic)]).await.unwrap_err();
     assert!(error.to_string().ends_with("`west` did not prepare it: the resource has panicked"), "{error}");
     bank.commit(BOTH).await.unwrap();
@@ -309,6 +304,17 @@ pub(super) struct Bank<R> {
     participants: Vec<Participant<R>>,
 }
 
+impl Bank<Database> {
+    /// Opens a new log for the new resources `east` and `west`.
+    pub(super) async fn start(change: impl FnOnce(&mut Options)) -> (Self, SimulatedDisk, [Database; 2]) {
+        let disk = SimulatedDisk::new(0);
+        let [east, west]: [Database; 2] = Default::default();
+        let mut options = options(&disk);
+        change(&mut options);
+        (Self::with_options(options, [("east", &east), ("west", &west)]).await.unwrap(), disk, [east, west])
+    }
+}
+
 impl<R: Resource<Work = Vote> + Clone> Bank<R> {
     pub(super) async fn open<const N: usize>(
         disk: &SimulatedDisk,
@@ -350,11 +356,9 @@ fn one_blocking_thread() -> Runtime {
 /// Makes 50 transactions while it occupies the only blocking thread, which is like a slow sync. Returns the number of
 /// their operations on the disk.
 async fn commit_during_slow_sync(disk: &SimulatedDisk, segment_bytes: u64, [east, west]: &[Database; 2]) -> u64 {
-    let mut resources = Resources::new();
-    let participants = vec![resources.add("east", east.clone()), resources.add("west", west.clone())];
     let mut options = options(disk);
     options.wal.segment_bytes = segment_bytes;
-    let bank = Bank { coordinator: Coordinator::open("/log", &resources, options).await.unwrap(), participants };
+    let bank = Bank::with_options(options, [("east", east), ("west", west)]).await.unwrap();
     assert!(!disk.files().contains_key(Path::new("/log/snapshot.wal")));
 
     let (release, gate) = std::sync::mpsc::channel::<()>();

@@ -1,7 +1,7 @@
 //! Three nodes on one runtime with a paused clock, whose connections have a limited bandwidth. The simulator's network
 //! has no bandwidth, and a proxy in it would make long transfers slow to simulate.
 
-use super::{Node, Store, node_options};
+use super::{PROTOCOLS, Store, node_options};
 use proofmark_core::NodeId;
 use proofmark_impl::drive::Hello;
 use proofmark_impl::drive::host::{self, Host, IoFuture, Listener, Stream};
@@ -10,7 +10,6 @@ use proofmark_impl::wal::testing::SimulatedDisk;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
-use std::rc::Rc;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
@@ -36,7 +35,7 @@ struct Listening(tokio::sync::Mutex<mpsc::UnboundedReceiver<DuplexStream>>);
 
 /// Runs a script on a store whose links are fast at first.
 pub(super) fn run(protocol: Protocol, change: impl Fn(&mut ServeOptions), script: impl AsyncFnOnce(Store, Links)) {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+    let runtime = crate::paused_runtime();
     LocalSet::new().block_on(&runtime, async {
         let state = State {
             bytes_per_second: usize::MAX,
@@ -54,14 +53,17 @@ pub(super) fn run(protocol: Protocol, change: impl Fn(&mut ServeOptions), script
             options.listen = None;
             change(&mut options);
             let node = store.add(&options);
-            spawn_local(run_node(node, options));
+            spawn_local(async move { node.run(options, SimulatedDisk::new(0)).await.expect("no node fails") });
         }
         timeout(Duration::from_mins(2), script(store, links)).await.expect("the script finishes");
     });
 }
 
-async fn run_node(node: Rc<Node>, options: ServeOptions) {
-    node.run(options, SimulatedDisk::new(0)).await.expect("nodes do not fail by themselves");
+/// Runs a script with each protocol, and with the usual settings.
+pub(super) fn run_each(script: impl AsyncFn(Store, Links, Protocol)) {
+    for protocol in PROTOCOLS {
+        run(protocol, |_| {}, async |store, links| script(store, links, protocol).await);
+    }
 }
 
 impl Links {

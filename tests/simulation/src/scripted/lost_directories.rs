@@ -1,7 +1,7 @@
 //! A node that has lost its directory never counts for a quorum again, whichever nodes are up when it starts.
 
-use super::links::run;
-use super::{PROTOCOLS, SECOND, Store, patient};
+use super::links::{run, run_each};
+use super::{SECOND, Store, patient};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Protocol};
 use tokio::time::sleep;
@@ -25,22 +25,16 @@ fn a_node_that_starts_without_its_directory_before_its_peers_erases_nothing() {
 /// Nodes 2 and 3 never run at the same time, so only node 1 can tell node 3 of the first directory.
 #[test]
 fn a_node_learns_of_a_directory_from_a_third_node() {
-    for protocol in PROTOCOLS {
-        run(
-            protocol,
-            |_| {},
-            async |store, _| {
-                store.delay_start(NodeId(3));
-                store.client().put("early", "1").await.unwrap();
-                store.stop(NodeId(2)).await;
-                store.resume(NodeId(3));
-                store.client().put("early", "2").await.unwrap();
-                store.stop(NodeId(3)).await;
-                store.resume(NodeId(2));
-                loses_nothing_with_the_directory_of_node_2(&store).await;
-            },
-        );
-    }
+    run_each(async |store, _, _| {
+        store.delay_start(NodeId(3));
+        store.client().put("early", "1").await.unwrap();
+        store.stop(NodeId(2)).await;
+        store.resume(NodeId(3));
+        store.client().put("early", "2").await.unwrap();
+        store.stop(NodeId(3)).await;
+        store.resume(NodeId(2));
+        loses_nothing_with_the_directory_of_node_2(&store).await;
+    });
 }
 
 /// Makes a write that only nodes 1 and 2 have, and starts nodes 2 and 3 without node 1. Node 3 must be down.

@@ -1,6 +1,6 @@
 //! Large messages on a slow link cause no election, and are not sent many times.
 
-use super::links::run;
+use super::links::{run, run_each};
 use super::{PROTOCOLS, SECOND, Store, patient, wait_until};
 use proofmark_core::NodeId;
 use proofmark_impl::kv::{Client, Protocol};
@@ -9,44 +9,32 @@ use tokio::time::{sleep, timeout};
 /// The value takes longer than all timeouts of elections, of the failure detector and of connections.
 #[test]
 fn a_large_entry_causes_no_election() {
-    for protocol in PROTOCOLS {
-        run(
-            protocol,
-            |_| {},
-            async |store, links| {
-                let client = settled(&store).await;
-                let before = terms(&client).await;
-                links.state().bytes_per_second = LARGE_VALUE / 12;
-                client.put("large", vec![1; LARGE_VALUE]).await.unwrap();
-                sleep(2 * SECOND).await;
-                assert_eq!(terms(&client).await, before, "{protocol}");
-                assert_eq!(links.state().sent_bytes / LARGE_VALUE, 2, "each follower gets the value once");
-            },
-        );
-    }
+    run_each(async |store, links, protocol| {
+        let client = settled(&store).await;
+        let before = terms(&client).await;
+        links.state().bytes_per_second = LARGE_VALUE / 12;
+        client.put("large", vec![1; LARGE_VALUE]).await.unwrap();
+        sleep(2 * SECOND).await;
+        assert_eq!(terms(&client).await, before, "{protocol}");
+        assert_eq!(links.state().sent_bytes / LARGE_VALUE, 2, "each follower gets the value once");
+    });
 }
 
 /// The value takes five seconds, and each repetition waits behind the earlier ones. Attempts of two seconds would never
 /// succeed. Those of 2, 4 and 8 seconds fail too, and the fourth has time for its answer.
 #[test]
 fn a_client_repeats_a_large_put_less_and_less_often() {
-    for protocol in PROTOCOLS {
-        run(
-            protocol,
-            |_| {},
-            async |store, links| {
-                settled(&store).await;
-                let client = Client::new(&store.addresses, patient());
-                links.state().bytes_per_second = VALUE / 5;
-                let revision = client.put("large", vec![1; VALUE]).await;
-                links.state().bytes_per_second = usize::MAX;
-                sleep(2 * SECOND).await;
-                assert_eq!(revision, Ok(3), "{protocol}");
-                let copies = links.state().sent_bytes / VALUE / 2;
-                assert!(copies <= 4, "{protocol} sent {copies} copies to each follower");
-            },
-        );
-    }
+    run_each(async |store, links, protocol| {
+        settled(&store).await;
+        let client = Client::new(&store.addresses, patient());
+        links.state().bytes_per_second = VALUE / 5;
+        let revision = client.put("large", vec![1; VALUE]).await;
+        links.state().bytes_per_second = usize::MAX;
+        sleep(2 * SECOND).await;
+        assert_eq!(revision, Ok(3), "{protocol}");
+        let copies = links.state().sent_bytes / VALUE / 2;
+        assert!(copies <= 4, "{protocol} sent {copies} copies to each follower");
+    });
 }
 
 /// The heartbeats of all other groups wait behind the value too, and so do the answers of a node that forwards it.
@@ -71,28 +59,22 @@ fn a_large_entry_of_one_shard_causes_no_election_in_any() {
 /// The leader repeats the first entry that a follower lacks with each heartbeat, until it has an answer.
 #[test]
 fn a_follower_that_catches_up_gets_few_copies_of_a_large_entry() {
-    for protocol in PROTOCOLS {
-        run(
-            protocol,
-            |_| {},
-            async |store, links| {
-                let client = settled(&store).await;
-                let before = terms(&client).await;
-                let follower = NodeId(store.leader().await.0 % 3 + 1);
-                store.stop(follower).await;
-                client.put("large", vec![1; VALUE]).await.unwrap();
+    run_each(async |store, links, protocol| {
+        let client = settled(&store).await;
+        let before = terms(&client).await;
+        let follower = NodeId(store.leader().await.0 % 3 + 1);
+        store.stop(follower).await;
+        client.put("large", vec![1; VALUE]).await.unwrap();
 
-                links.state().sent_bytes = 0;
-                links.state().bytes_per_second = VALUE / 2;
-                store.resume(follower);
-                catches_up(&client, follower).await;
-                sleep(5 * SECOND).await;
-                let copies = links.state().sent_bytes / VALUE;
-                assert!(copies <= 2, "{protocol} sent {copies} copies");
-                assert_eq!(terms(&client).await, before, "{protocol}");
-            },
-        );
-    }
+        links.state().sent_bytes = 0;
+        links.state().bytes_per_second = VALUE / 2;
+        store.resume(follower);
+        catches_up(&client, follower).await;
+        sleep(5 * SECOND).await;
+        let copies = links.state().sent_bytes / VALUE;
+        assert!(copies <= 2, "{protocol} sent {copies} copies");
+        assert_eq!(terms(&client).await, before, "{protocol}");
+    });
 }
 
 /// The leader's only other voter is the one that gets the snapshot.
@@ -134,24 +116,18 @@ fn a_snapshot_causes_no_election() {
 /// Timers wait only for bytes that arrive.
 #[test]
 fn a_leader_whose_link_stops_within_a_large_entry_is_replaced() {
-    for protocol in PROTOCOLS {
-        run(
-            protocol,
-            |_| {},
-            async |store, links| {
-                let client = settled(&store).await;
-                let leader = store.leader().await;
-                links.state().bytes_per_second = VALUE / 2;
-                timeout(3 * SECOND / 2, client.put("large", vec![1; VALUE])).await.unwrap_err();
-                assert_eq!(client.status().await.unwrap().log.leader, Some(leader));
+    run_each(async |store, links, _| {
+        let client = settled(&store).await;
+        let leader = store.leader().await;
+        links.state().bytes_per_second = VALUE / 2;
+        timeout(3 * SECOND / 2, client.put("large", vec![1; VALUE])).await.unwrap_err();
+        assert_eq!(client.status().await.unwrap().log.leader, Some(leader));
 
-                links.state().silenced = Some(leader);
-                let follower = Client::new([&store.addresses[usize::from(leader.0 % 3)]], patient());
-                let is_replaced = async || follower.status().await.unwrap().log.leader.is_some_and(|new| new != leader);
-                timeout(3 * SECOND, wait_until(is_replaced)).await.expect("the others elect a leader");
-            },
-        );
-    }
+        links.state().silenced = Some(leader);
+        let follower = Client::new([&store.addresses[usize::from(leader.0 % 3)]], patient());
+        let is_replaced = async || follower.status().await.unwrap().log.leader.is_some_and(|new| new != leader);
+        timeout(3 * SECOND, wait_until(is_replaced)).await.expect("the others elect a leader");
+    });
 }
 
 /// Returns a client, once all groups have their leaders and the failure detectors have met.
