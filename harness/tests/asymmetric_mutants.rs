@@ -4,7 +4,7 @@ use proofmark_harness::check::Options;
 use proofmark_harness::mutants::{self, MutantVerdict};
 use proofmark_harness::registry::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, Catalogued, Constant, ConstantError, Constants, Describe, Model, Mutant, Property, Value,
+    Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant, Property, Value,
 };
 
 /// Two counters that count to 1.
@@ -80,7 +80,8 @@ impl Catalogued for Counters {
     }
 
     fn bounds() -> Vec<Bound> {
-        Bound::table(&[], &[("ci", "two counters", "", [5, 4, 3])])
+        let counts = Counts { generated: 5, distinct: 4, depth: 3 };
+        Bound::from_rows(&[], "", &[BoundRow::new("ci").counts(counts).about("two counters")])
     }
 
     fn new(_: &Constants, bug: Option<Bug>) -> Result<Self, ConstantError> {

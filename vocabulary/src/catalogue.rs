@@ -1,6 +1,6 @@
 //! The bounds at which a model is checked, and the bugs that can be planted in it.
 
-use crate::{Constant, ConstantError, Constants, Describe, Domain, Value};
+use crate::{Constant, ConstantError, Constants, Describe, Value};
 
 /// A model with a name, constants, bounds and mutants: all that `proofmark` needs to check it.
 pub trait Catalogued: Describe + Sized {
@@ -146,38 +146,7 @@ impl Bound {
     /// # Panics
     /// If a constant is not declared, has no value, or has a value outside its domain.
     pub fn from_rows(declared: &[Constant], defaults: &str, rows: &[BoundRow]) -> Vec<Self> {
-        rows.iter().map(|row| row.bound(declared, &[], &format!("{defaults} {}", row.set))).collect()
-    }
-
-    /// Returns bounds that check all properties. A row has the name, the description, the constants in the syntax of
-    /// `--set`, and the [`Counts`]. Constants are those of the first row unless they are named; there, they have the
-    /// first value of their domain. A name that begins with `deep` selects that profile.
-    ///
-    /// ```
-    /// use proofmark_vocabulary::{Bound, Constant, Domain, Profile};
-    ///
-    /// let constant = |name| Constant { name, domain: Domain::Integer(0, 5), about: "" };
-    /// let rows = [("ci", "no crash", "servers=3", [9, 5, 3]), ("deep", "two crashes", "crashes=2", [90, 50, 7])];
-    /// let bounds = Bound::table(&["servers", "crashes"].map(constant), &rows);
-    /// assert_eq!(bounds[0].constants, [("servers", 3_i64.into()), ("crashes", 0_i64.into())]);
-    /// assert_eq!(bounds[1].constants, [("servers", 3_i64.into()), ("crashes", 2_i64.into())]);
-    /// assert_eq!(bounds[1].profile, Profile::Deep);
-    /// ```
-    ///
-    /// # Panics
-    /// If a row names a constant that is not declared, or a value outside its domain.
-    pub fn table(declared: &[Constant], rows: &[(&'static str, &'static str, &str, [u64; 3])]) -> Vec<Self> {
-        let first = |constant: &Constant| match constant.domain {
-            Domain::Integer(least, _) => (constant.name, least.into()),
-            Domain::Choice(words) => (constant.name, words[0].into()),
-            Domain::Boolean => (constant.name, false.into()),
-        };
-        let start: Vec<_> = declared.iter().map(first).collect();
-        let bound = |&(name, about, set, [generated, distinct, depth]): &(_, _, &str, [u64; 3])| {
-            let row = BoundRow::new(name).counts(Counts { generated, distinct, depth }).about(about);
-            row.bound(declared, &start, &format!("{} {set}", rows[0].2))
-        };
-        rows.iter().map(bound).collect()
+        rows.iter().map(|row| row.bound(declared, &format!("{defaults} {}", row.set))).collect()
     }
 }
 
@@ -240,14 +209,14 @@ impl BoundRow {
         Self { about, ..self }
     }
 
-    /// Returns the bound whose constants are `start` with the assignments of `set`. A later assignment wins.
-    fn bound(&self, declared: &[Constant], start: &[(&'static str, Value)], set: &str) -> Bound {
+    /// Returns the bound with the assignments of `set`. A later assignment wins.
+    fn bound(&self, declared: &[Constant], set: &str) -> Bound {
         let Self { name, about, properties, expected, counts, keeps_fingerprints, .. } = *self;
         let assignments = set.split_whitespace().map(|text| text.split_once('=').unwrap_or((text, "")));
-        let chosen = Constants::choose(declared, start, assignments.clone());
+        let chosen = Constants::choose(declared, &[], assignments.clone());
         let chosen = chosen.unwrap_or_else(|error| panic!("bound `{name}`: {error}"));
 
-        let order: Vec<&str> = start.iter().map(|(name, _)| *name).chain(assignments.map(|(name, _)| name)).collect();
+        let order: Vec<&str> = assignments.map(|(name, _)| name).collect();
         let mut constants: Vec<_> = chosen.iter().map(|(name, value)| (name, value.clone())).collect();
         constants.sort_by_key(|(name, _)| order.iter().position(|other| other == name));
 

@@ -83,6 +83,15 @@ impl Scene {
         self
     }
 
+    /// Adds a message to this process that is sent and received in the same step.
+    #[must_use]
+    pub fn receives_at_once(mut self, from: usize, text: impl Into<String>) -> Self {
+        let message = Message { from, to: self.process, text: text.into() };
+        self.sent.push(message.clone());
+        self.received.push(message);
+        self
+    }
+
     /// Adds the receipt of a broadcast.
     #[must_use]
     pub fn hears(mut self, from: usize, text: impl Into<String>) -> Self {

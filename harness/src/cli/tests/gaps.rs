@@ -4,7 +4,7 @@ use super::{Chain, ends};
 use crate::cli::exit;
 use proofmark_conform::gaps;
 use proofmark_registry::{ModelEntry, Registry};
-use proofmark_vocabulary::{Adapted, Bound, Model, Property};
+use proofmark_vocabulary::{Adapted, Bound, BoundRow, Counts, Model, Property};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -66,7 +66,8 @@ fn a_partly_tested_property_fails_unless_it_is_accepted() {
 fn a_model_that_trusts_its_boundary_or_stays_within_it_has_no_gap() {
     let trusting = || Arc::new(Adapted::new(cut_short()).trust_boundary("reaches a ten"));
     let mut row = ModelEntry::new("chain", "", move |_, _| Ok(Box::new(trusting())));
-    row.bounds = Bound::table(&[], &[("ci", "", "", [16, 15, 10])]);
+    row.bounds =
+        Bound::from_rows(&[], "", &[BoundRow::new("ci").counts(Counts { generated: 16, distinct: 15, depth: 10 })]);
     assert_eq!(run(Registry::new().model_entry(row), "check", &[]).0, exit::OK);
 
     let within = Registry::new().plain("chain", "", || Chain { initial: vec![85], end: 90, ..cut_short() });

@@ -2,7 +2,9 @@
 
 use proofmark_check::{Options, counterexample_file};
 use proofmark_registry::{ModelEntry, replay};
-use proofmark_vocabulary::{AnyRefinement, Bound, Change, Describe, Divergence, Formula, Model, Temporal, Value};
+use proofmark_vocabulary::{
+    AnyRefinement, Bound, BoundRow, Change, Describe, Divergence, Formula, Model, Temporal, Value,
+};
 use std::sync::Arc;
 
 /// Counts 0, 1, 3, and claims to count by one.
@@ -71,7 +73,7 @@ fn wrong_count(allowed: u8, found: u8) -> Divergence {
 #[test]
 fn a_replay_finds_the_divergence_that_a_counterexample_explains() {
     let mut entry = ModelEntry::new("skips", "", |_, _| Ok(Box::new(Arc::new(Skips))));
-    entry.bounds = Bound::table(&[], &[("ci", "", "", [3, 3, 3])]);
+    entry.bounds = Bound::from_rows(&[], "", &[BoundRow::new("ci")]);
     let case = entry.case(None, &[], None).unwrap();
     let judgement = case.check(&Options::default(), &()).unwrap();
     let (_, mut saved) = counterexample_file::counterexamples(&judgement).next().unwrap();

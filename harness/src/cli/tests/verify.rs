@@ -3,7 +3,7 @@
 use super::{Counter, ends, registry};
 use crate::cli::exit;
 use proofmark_registry::{ModelEntry, Registry};
-use proofmark_vocabulary::{Bound, Plain};
+use proofmark_vocabulary::{Bound, BoundRow, Counts, Plain};
 use std::sync::Arc;
 
 /// Runs `verify`, and returns its exit code and its results as XML.
@@ -17,7 +17,10 @@ fn verify(registry: Registry, options: &[&str]) -> (u8, String) {
 /// Returns the model `counts`, which has 4 states, with bounds that have these recorded counts.
 fn with_bounds(bounds: &[(&'static str, [u64; 3])]) -> Registry {
     let mut row = ModelEntry::new("counts", "", |_, _| Ok(Box::new(Arc::new(Plain(Counter { breaks: false })))));
-    row.bounds = Bound::table(&[], &bounds.iter().map(|&(name, counts)| (name, "", "", counts)).collect::<Vec<_>>());
+    let bound = |&(name, [generated, distinct, depth]): &(_, [_; 3])| {
+        BoundRow::new(name).counts(Counts { generated, distinct, depth })
+    };
+    row.bounds = Bound::from_rows(&[], "", &bounds.iter().map(bound).collect::<Vec<_>>());
     Registry::new().model_entry(row)
 }
 
