@@ -34,7 +34,7 @@ mod scene;
 
 pub use catalogue::Bug;
 
-use proofmark_model_parts::{guarded, guards};
+use proofmark_model_parts::{guarded, guards, kinds, off_if};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Clause, Describe, Model, Picture, Property, Scene, Temporal, Value};
@@ -382,22 +382,19 @@ fn non_empty_subsets(count: usize) -> impl Iterator<Item = BitSet> {
 impl Describe for TwoPhaseResources {
     guarded!();
 
-    fn action_kinds(&self) -> &'static [&'static str] {
-        scene::KINDS
+    kinds! {
+        Action:
+        Begin, Count, Commit, Abort, Sync, Checkpoint, Resend, Resolve, Acknowledge, Restart, Prepare, Refuse,
+        CommitPrepared, RollbackPrepared, List, Recommit, Forget, Doubt, Reappear, AnswerForAnother, BackUp, Restore,
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
-        let features: [(bool, &[&str]); 4] = [
-            (self.forget, &["Forget", "Doubt"]),
-            (self.reappear, &["Reappear"]),
-            (self.wrong_server, &["AnswerForAnother"]),
-            (self.restore, &["BackUp", "Restore"]),
-        ];
-        features.into_iter().filter(|(is_on, _)| !is_on).flat_map(|(_, kinds)| kinds).copied().collect()
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        scene::kind(*action)
+        off_if(&[
+            (!self.forget, &["Forget", "Doubt"]),
+            (!self.reappear, &["Reappear"]),
+            (!self.wrong_server, &["AnswerForAnother"]),
+            (!self.restore, &["BackUp", "Restore"]),
+        ])
     }
 
     fn action_in_words(&self, action: &Action) -> String {
@@ -426,7 +423,7 @@ impl Describe for TwoPhaseResources {
     }
 
     fn temporal(&self) -> Vec<Temporal<Self>> {
-        properties::of_behaviours()
+        properties::of_behaviours(self)
     }
 }
 

@@ -84,7 +84,8 @@ fn keeps_its_promises<M: Catalogued<State: Eq>>() {
     every_so_many_keep::<M>(1);
 }
 
-/// One of so many models is looked at: a choice of constants, with a bug or with none.
+/// One of so many models is looked at: a choice of constants, with a bug or with none. The step is a
+/// prime, so that every bug meets constants of all kinds.
 fn every_so_many_keep<M: Catalogued<State: Eq>>(step: usize) {
     let mut accepted = 0;
     let (domains, constants) = (domains::<M>(), M::constants());
@@ -102,7 +103,7 @@ fn every_so_many_keep<M: Catalogued<State: Eq>>(step: usize) {
 }
 
 /// The constants are too many for all choices of them: each bound has every constant changed to every value, one at a
-/// time, and of the models that this makes one of so many is looked at.
+/// time, and of the models that this makes one of so many is looked at. The step is a prime here too.
 fn keeps_around_its_bounds<M: Catalogued<State: Eq>>(step: usize) {
     let bugs = || M::MUTANTS.iter().map(|mutant| Some(mutant.bug)).chain([None]);
     let (bounds, domains) = (M::bounds(), domains::<M>());
@@ -143,31 +144,26 @@ fn problems() {
 #[test]
 fn two_phase_commit() {
     keeps_its_promises::<TwoPhase>();
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<TwoPhaseResources>(149);
 }
 
 #[test]
 fn distributed_transactions() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<Transactions>(61);
 }
 
 #[test]
 fn serializable_transactions() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<SerializableTransactions>(61);
 }
 
 #[test]
 fn paxos_commit() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<PaxosCommit>(31);
 }
 
 #[test]
 fn failover() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<Failover>(199);
 }
 
@@ -178,27 +174,23 @@ fn single_decree_paxos() {
 
 #[test]
 fn paxos() {
-    // A prime, so that every bug meets constants of all kinds.
     keeps_around_its_bounds::<Paxos>(199);
     keeps_around_its_bounds::<MultiPaxos>(61);
 }
 
 #[test]
 fn raft() {
-    // A prime, so that every bug meets constants of all kinds.
     keeps_around_its_bounds::<Raft>(997);
 }
 
 #[test]
 fn raft_rules() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<RaftRules>(7);
 }
 
 #[test]
 fn locks() {
     keeps_its_promises::<NaiveLock>();
-    // Primes, so that every bug meets constants of all kinds.
     keeps_around_its_bounds::<LeaseLock>(61);
     every_so_many_keep::<LockTable>(199);
     keeps_around_its_bounds::<LockService>(199);
@@ -206,13 +198,11 @@ fn locks() {
 
 #[test]
 fn failure_detector() {
-    // A prime, so that every bug meets constants of all kinds.
     keeps_around_its_bounds::<FailureDetector>(61);
 }
 
 #[test]
 fn sharding() {
-    // A prime, so that every bug meets constants of all kinds.
     every_so_many_keep::<Sharding>(997);
 }
 

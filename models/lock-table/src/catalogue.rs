@@ -6,7 +6,8 @@ use super::properties::{
     SEQUENCERS_INCREASE, STAYS_WOUNDED, WAITER_ENDS,
 };
 use super::{Guard, LockTable, Mode, Policy};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -296,28 +297,21 @@ impl Catalogued for LockTable {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "owners", domain: Domain::Integer(1, 4), about: "how many owners there are" },
-            Constant { name: "keys", domain: Domain::Integer(1, 3), about: "how many keys there are" },
-            Constant {
-                name: "policy",
-                domain: Domain::Choice(&["detect", "wait-die", "wound-wait"]),
-                about: "the policy against deadlocks",
-            },
-            Constant {
-                name: "modes",
-                domain: Domain::Choice(&["X", "S-X", "S-U-X", "all", "S-U", "X-U"]),
-                about: "the modes that are asked for",
-            },
-            Constant {
-                name: "generations",
-                domain: Domain::Integer(0, 14),
-                about: "how many generations a key may have; 0 leaves sequencers out and lets behaviours be endless",
-            },
-            Constant {
-                name: "fairness",
-                domain: Domain::Choice(&["strict", "eventual"]),
-                about: "whether a request may overtake waiters until their time is up",
-            },
+            number("owners", 1, 4, "how many owners there are"),
+            number("keys", 1, 3, "how many keys there are"),
+            choice("policy", &["detect", "wait-die", "wound-wait"], "the policy against deadlocks"),
+            choice("modes", &["X", "S-X", "S-U-X", "all", "S-U", "X-U"], "the modes that are asked for"),
+            number(
+                "generations",
+                0,
+                14,
+                "how many generations a key may have; 0 leaves sequencers out and lets behaviours be endless",
+            ),
+            choice(
+                "fairness",
+                &["strict", "eventual"],
+                "whether a request may overtake waiters until their time is up",
+            ),
         ]
     }
 

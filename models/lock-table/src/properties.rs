@@ -7,7 +7,7 @@ use super::{
     Action, Grant, Guard, LockTable, MOST_KEYS, MOST_OWNERS, Mode, Policy, State, Waiters, of_mode, picture, place,
     scene,
 };
-use proofmark_model_parts::{drawn, guarded};
+use proofmark_model_parts::{drawn, guarded, off_if};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) const SEQUENCERS_INCREASE: &str = "sequencers increase between conflicting grants";
@@ -447,16 +447,12 @@ impl Describe for LockTable {
 
     fn switched_off(&self) -> Vec<&'static str> {
         let (alone, one_mode) = (self.owners == 1, self.modes.len() == 1);
-        let off = [
-            ("Upgrade", one_mode),
-            ("Downgrade", one_mode),
-            ("Learn", alone),
-            ("Cancel", alone),
-            ("TimeOut", alone),
-            ("Victim", self.policy != Policy::Detect || !self.can_deadlock()),
-            ("Die", self.policy != Policy::WoundWait),
-        ];
-        off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+        off_if(&[
+            (one_mode, &["Upgrade", "Downgrade"]),
+            (alone, &["Learn", "Cancel", "TimeOut"]),
+            (self.policy != Policy::Detect || !self.can_deadlock(), &["Victim"]),
+            (self.policy != Policy::WoundWait, &["Die"]),
+        ])
     }
 
     fn action_kind(&self, action: &Action) -> usize {

@@ -1,7 +1,8 @@
 //! Constants and bounds.
 
 use super::{Budget, Bug, Guard, MultiPaxos, mutants};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{number, switch};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 impl Catalogued for MultiPaxos {
     type Bug = Bug;
@@ -13,8 +14,6 @@ impl Catalogued for MultiPaxos {
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
-        let is = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
             number("servers", 1, 5, "how many servers there are"),
             number("spare", 0, 4, "how many of them do not vote at first"),
@@ -26,8 +25,8 @@ impl Catalogued for MultiPaxos {
             number("changes", 0, 3, "how many stop signs may be proposed, each to any set of voters"),
             number("reads", 0, 3, "how many rounds of reads there may be"),
             number("crashes", 0, 3, "how many crashes there may be"),
-            is("async-disk", "whether servers take steps while their disks sync"),
-            is("trimming", "whether servers replace slots by snapshots"),
+            switch("async-disk", "whether servers take steps while their disks sync"),
+            switch("trimming", "whether servers replace slots by snapshots"),
         ]
     }
 

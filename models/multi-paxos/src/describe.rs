@@ -4,58 +4,18 @@ use super::{
     Action, Ballot, Body, Budget, Configuration, Count, Guard, Message, Messages, MultiPaxos, Record, Role, Server,
     State, Step, Value, Vote, actions, picture, properties,
 };
+use proofmark_model_parts::{kinds, off_if};
 use proofmark_vocabulary::{Clause, Describe, Fault, Message as Arrow, Picture, Scene, Temporal, Value as Shown};
 use std::fmt;
 
 impl Describe for MultiPaxos {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &[
-            "Prepare",
-            "Promise",
-            "BecomeLeader",
-            "Propose",
-            "ProposeStop",
-            "Heartbeat",
-            "Accept",
-            "Answer",
-            "Choose",
-            "Learn",
-            "Trim",
-            "Restore",
-            "BeginRead",
-            "Confirm",
-            "ServeRead",
-            "StepDown",
-            "Sync",
-            "SaveChosen",
-            "Crash",
-            "Restart",
-        ]
-    }
-
-    fn action_kind(&self, Action(_, step): &Action) -> usize {
-        match step {
-            Step::Prepare => 0,
-            Step::Promise(_) => 1,
-            Step::BecomeLeader(_) => 2,
-            Step::Propose(Value::NoOp | Value::Command(_)) => 3,
-            Step::Propose(Value::Stop(_)) => 4,
-            Step::Heartbeat => 5,
-            Step::Accept(..) => 6,
-            Step::Answer => 7,
-            Step::Choose => 8,
-            Step::Learn => 9,
-            Step::Trim => 10,
-            Step::Restore(..) => 11,
-            Step::BeginRead => 12,
-            Step::Confirm => 13,
-            Step::ServeRead => 14,
-            Step::StepDown => 15,
-            Step::Sync => 16,
-            Step::SaveChosen => 17,
-            Step::Crash => 18,
-            Step::Restart => 19,
-        }
+    kinds! {
+        Step in 1:
+        Prepare, Promise, BecomeLeader,
+        Propose = Step::Propose(Value::NoOp | Value::Command(_)),
+        ProposeStop = Step::Propose(Value::Stop(_)),
+        Heartbeat, Accept, Answer, Choose, Learn, Trim, Restore, BeginRead, Confirm, ServeRead, StepDown, Sync,
+        SaveChosen, Crash, Restart,
     }
 
     fn action_in_words(&self, Action(i, step): &Action) -> String {
@@ -108,16 +68,15 @@ impl Describe for MultiPaxos {
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
-        let features: [(bool, &[&str]); 7] = [
-            (self.servers > 1, &["Promise", "Accept", "Learn", "Restore", "Confirm"]),
-            (self.budget.commands > 0, &["Propose"]),
-            (self.budget.changes > 0, &["ProposeStop"]),
-            (self.trimming, &["Trim", "Restore"]),
-            (self.budget.reads > 0, &["BeginRead", "Confirm", "ServeRead"]),
-            (self.async_disk, &["Sync"]),
-            (self.budget.crashes > 0, &["SaveChosen", "Crash", "Restart"]),
-        ];
-        features.into_iter().filter(|(is_on, _)| !is_on).flat_map(|(_, kinds)| kinds).copied().collect()
+        off_if(&[
+            (self.servers == 1, &["Promise", "Accept", "Learn", "Restore", "Confirm"]),
+            (self.budget.commands == 0, &["Propose"]),
+            (self.budget.changes == 0, &["ProposeStop"]),
+            (!self.trimming, &["Trim", "Restore"]),
+            (self.budget.reads == 0, &["BeginRead", "Confirm", "ServeRead"]),
+            (!self.async_disk, &["Sync"]),
+            (self.budget.crashes == 0, &["SaveChosen", "Crash", "Restart"]),
+        ])
     }
 
     fn guards(&self) -> &'static [&'static str] {

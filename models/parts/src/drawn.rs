@@ -23,19 +23,11 @@ macro_rules! drawn {
     };
 }
 
-/// Implements the methods that describe actions and states, by `scene::KINDS`, `scene::kind`, `scene::words`,
-/// `scene::value` and `scene::switched_off`.
+/// Implements the methods that describe actions and states, by `scene::words`, `scene::value` and
+/// `scene::switched_off`.
 #[macro_export]
 macro_rules! worded {
     () => {
-        fn action_kinds(&self) -> &'static [&'static str] {
-            scene::KINDS
-        }
-
-        fn action_kind(&self, action: &Self::Action) -> usize {
-            scene::kind(action)
-        }
-
         fn action_in_words(&self, action: &Self::Action) -> String {
             scene::words(action)
         }

@@ -3,9 +3,12 @@
 #![forbid(unsafe_code)]
 
 mod clauses;
+#[doc(hidden)]
+pub mod declare;
 mod drawn;
 mod few;
 mod guard;
+mod kinds;
 mod map;
 mod planted;
 mod quorum;
@@ -14,5 +17,6 @@ pub mod words;
 
 pub use clauses::{each, each_two};
 pub use few::Few;
+pub use kinds::off_if;
 pub use map::{Map, Optional, Small, Word};
 pub use quorum::{QUORUM, quorum_of};

@@ -10,11 +10,12 @@
 
 mod picture;
 
-use proofmark_model_parts::{Map, each_two, guarded, guards, mutate};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{Map, each_two, guarded, guards, kinds, mutate};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
-    Mutant, Picture, Property, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant,
+    Picture, Property, Scene, Temporal, Value,
 };
 
 const KEEPS_MODE_AND_SEQUENCER: &str = "a held lock keeps its mode and sequencer";
@@ -211,16 +212,7 @@ fn keeps_mode_and_sequencer(m: &MutualExclusion, before: &State, _: &Action, aft
 }
 
 impl Describe for MutualExclusion {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Acquire", "Release"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Acquire(..) => 0,
-            Action::Release(_) => 1,
-        }
-    }
+    kinds! { Action: Acquire, Release }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -342,10 +334,14 @@ impl Catalogued for MutualExclusion {
     ];
 
     fn constants() -> Vec<Constant> {
-        let about = "how many times the lock may go from free to held; 0 is unlimited, without sequencers";
         vec![
-            Constant { name: "clients", domain: Domain::Integer(1, 8), about: "how many clients there are" },
-            Constant { name: "generations", domain: Domain::Integer(0, 9), about },
+            number("clients", 1, 8, "how many clients there are"),
+            number(
+                "generations",
+                0,
+                9,
+                "how many times the lock may go from free to held; 0 is unlimited, without sequencers",
+            ),
         ]
     }
 

@@ -6,11 +6,12 @@
 //! [`register`](super::register) specifies. An unacknowledged write may be lost. Write `w` writes key `w` modulo the
 //! number of keys. Writes do not replace each other: a key must keep all of them.
 
-use proofmark_model_parts::{Few, each, guarded, guards};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{Few, each, guarded, guards, kinds};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
-    Mutant, Property, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant,
+    Property, Scene, Temporal, Value,
 };
 
 const CAN_SERVE_ACKNOWLEDGED: &str = "a node can serve an acknowledged write";
@@ -181,19 +182,7 @@ fn not_taken_back(_: &Ownership, before: &State, _: &Action, after: &State) -> b
 }
 
 impl Describe for Ownership {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Take", "Yield", "Write", "Acknowledge", "Lose"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Take(..) => 0,
-            Action::Yield(..) => 1,
-            Action::Write(..) => 2,
-            Action::Acknowledge(_) => 3,
-            Action::Lose(_) => 4,
-        }
-    }
+    kinds! { Action: Take, Yield, Write, Acknowledge, Lose }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -289,9 +278,9 @@ impl Catalogued for Ownership {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "nodes", domain: Domain::Integer(1, 4), about: "how many nodes there are" },
-            Constant { name: "keys", domain: Domain::Integer(1, 4), about: "how many keys there are" },
-            Constant { name: "writes", domain: Domain::Integer(1, 4), about: "how many writes clients make" },
+            number("nodes", 1, 4, "how many nodes there are"),
+            number("keys", 1, 4, "how many keys there are"),
+            number("writes", 1, 4, "how many writes clients make"),
         ]
     }
 

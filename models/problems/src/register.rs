@@ -7,11 +7,12 @@
 //! nothing. Writes and gets have budgets.
 
 use super::replicated_log::{MOST_SERVERS as MOST_CLIENTS, MOST_VALUES as MOST_WRITES, Prefix};
-use proofmark_model_parts::{each, guarded, guards};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{each, guarded, guards, kinds};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Property, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant, Property,
+    Scene, Temporal, Value,
 };
 
 const EARLIER_WRITES_KEPT: &str = "writes that precede a get are never lost";
@@ -194,19 +195,7 @@ fn only_grows(_: &Register, before: &State, _: &Action, after: &State) -> bool {
 }
 
 impl Describe for Register {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Put", "CompareAndSet", "BeginGet", "EndGet", "AbandonGet"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Put(..) => 0,
-            Action::CompareAndSet(..) => 1,
-            Action::BeginGet(_) => 2,
-            Action::EndGet(..) => 3,
-            Action::AbandonGet(_) => 4,
-        }
-    }
+    kinds! { Action: Put, CompareAndSet, BeginGet, EndGet, AbandonGet }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -297,7 +286,6 @@ impl Catalogued for Register {
     ];
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
         vec![
             number("clients", 1, 3, "how many clients there are"),
             number("values", 1, 3, "how many values can be written"),

@@ -6,11 +6,12 @@
 //! learns it again. Left out: how values are proposed and learned, which depends on the algorithm. The length is a
 //! budget: a log that has reached it grows no more.
 
-use proofmark_model_parts::{each_two, guarded, guards};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{each_two, guarded, guards, kinds};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Property, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant, Property,
+    Scene, Temporal, Value,
 };
 use std::fmt;
 
@@ -213,13 +214,7 @@ fn only_grows(m: &ReplicatedLog, before: &State, _: &Action, after: &State) -> b
 }
 
 impl Describe for ReplicatedLog {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Commit"]
-    }
-
-    fn action_kind(&self, _: &Action) -> usize {
-        0
-    }
+    kinds! { Action: Commit }
 
     fn action_in_words(&self, Action::Commit(server, value): &Action) -> String {
         format!("server {server} commits value {value} next")
@@ -285,9 +280,9 @@ impl Catalogued for ReplicatedLog {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "servers", domain: Domain::Integer(1, 5), about: "how many servers there are" },
-            Constant { name: "values", domain: Domain::Integer(1, 9), about: "how many values there are to commit" },
-            Constant { name: "length", domain: Domain::Integer(1, 8), about: "how long the log may become" },
+            number("servers", 1, 5, "how many servers there are"),
+            number("values", 1, 9, "how many values there are to commit"),
+            number("length", 1, 8, "how long the log may become"),
         ]
     }
 

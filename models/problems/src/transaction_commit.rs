@@ -5,11 +5,12 @@
 
 mod picture;
 
-use proofmark_model_parts::{Map, each, guarded, guards, small};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{Map, each, guarded, guards, kinds, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model, Mutant,
-    Picture, Property, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant, Picture,
+    Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -191,17 +192,7 @@ fn stability(m: &TransactionCommit, before: &State, _: &Action, after: &State) -
 }
 
 impl Describe for TransactionCommit {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Prepare", "Commit", "Abort"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Prepare(_) => 0,
-            Action::Commit(_) => 1,
-            Action::Abort(_) => 2,
-        }
-    }
+    kinds! { Action: Prepare, Commit, Abort }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -300,8 +291,7 @@ impl Catalogued for TransactionCommit {
     ];
 
     fn constants() -> Vec<Constant> {
-        let about = "how many participants there are";
-        vec![Constant { name: "participants", domain: Domain::Integer(1, 16), about }]
+        vec![number("participants", 1, 16, "how many participants there are")]
     }
 
     fn bounds() -> Vec<Bound> {

@@ -7,11 +7,12 @@
 mod picture;
 
 use super::consensus::{self, Consensus};
-use proofmark_model_parts::{Map, QUORUM, guarded, guards, quorum_of};
+use proofmark_model_parts::declare::number;
+use proofmark_model_parts::{Map, QUORUM, guarded, guards, kinds, quorum_of};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Model,
-    Mutant, Picture, Property, Refinement, Scene, Temporal, Value,
+    BitSet, Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Model, Mutant,
+    Picture, Property, Refinement, Scene, Temporal, Value,
 };
 
 const PROMISES_NEVER_DECREASE: &str = "promised ballots never decrease";
@@ -261,16 +262,7 @@ fn promises_never_decrease(m: &Voting, before: &State, _: &Action, after: &State
 }
 
 impl Describe for Voting {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["IncreaseMaxBal", "VoteFor"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::IncreaseMaxBal(..) => 0,
-            Action::VoteFor(..) => 1,
-        }
-    }
+    kinds! { Action: IncreaseMaxBal, VoteFor }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -357,9 +349,9 @@ impl Catalogued for Voting {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "acceptors", domain: Domain::Integer(1, 5), about: "how many acceptors there are" },
-            Constant { name: "values", domain: Domain::Integer(1, 3), about: "how many values there are to vote for" },
-            Constant { name: "ballots", domain: Domain::Integer(1, 4), about: "how many ballots there are, from 0" },
+            number("acceptors", 1, 5, "how many acceptors there are"),
+            number("values", 1, 3, "how many values there are to vote for"),
+            number("ballots", 1, 4, "how many ballots there are, from 0"),
             QUORUM,
         ]
     }

@@ -2,9 +2,8 @@
 
 use super::properties::{CONFIGURATIONS, ELECTION_SAFETY, LOG_MATCHING, OVERLAP, STATE_MACHINE_SAFETY, TERMS};
 use super::{Configuration, Guard, RaftRules};
-use proofmark_vocabulary::{
-    BitSet, Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant,
-};
+use proofmark_model_parts::declare::{number, switch};
+use proofmark_vocabulary::{BitSet, Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// A bug to plant in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,24 +70,15 @@ impl Catalogued for RaftRules {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "servers", domain: Domain::Integer(1, 5), about: "how many servers there are" },
-            Constant { name: "terms", domain: Domain::Integer(1, 5), about: "the greatest term" },
-            Constant { name: "entries", domain: Domain::Integer(0, 4), about: "the greatest index" },
-            Constant {
-                name: "changes",
-                domain: Domain::Boolean,
-                about: "whether the voters change; if so, the last server is not an initial voter",
-            },
-            Constant {
-                name: "at-once",
-                domain: Domain::Boolean,
-                about: "whether a configuration takes effect when it is appended, instead of when it is applied",
-            },
-            Constant {
-                name: "candidates",
-                domain: Domain::Integer(1, 5),
-                about: "how many servers stand for election",
-            },
+            number("servers", 1, 5, "how many servers there are"),
+            number("terms", 1, 5, "the greatest term"),
+            number("entries", 0, 4, "the greatest index"),
+            switch("changes", "whether the voters change; if so, the last server is not an initial voter"),
+            switch(
+                "at-once",
+                "whether a configuration takes effect when it is appended, instead of when it is applied",
+            ),
+            number("candidates", 1, 5, "how many servers stand for election"),
         ]
     }
 

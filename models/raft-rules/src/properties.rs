@@ -1,6 +1,7 @@
 //! The properties of Figure 3 other than Leader Completeness, and how the model refines the replicated log.
 
 use super::{Action, Guard, RaftRules, Role, Server, State, picture, rules, scene};
+use proofmark_model_parts::{kinds, off_if};
 use proofmark_model_problems::replicated_log::{self, MOST_SERVERS, MOST_VALUES, Prefix, ReplicatedLog};
 use proofmark_vocabulary::{Clause, Describe, Picture, Property, Refinement, Scene, Temporal, Value};
 use std::sync::Arc;
@@ -114,12 +115,10 @@ impl Refinement for CommitsOneLog {
 }
 
 impl Describe for RaftRules {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        scene::KINDS
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        scene::kind(action)
+    kinds! {
+        Action:
+        Timeout, Vote, CountVote, BecomeLeader, Append, ChangeConfiguration, Accept, CountMatch, AdvanceCommit,
+        LearnCommit, ApplyConfiguration, SeeTerm, StepDown, DeleteConflict, Resume,
     }
 
     fn action_in_words(&self, action: &Action) -> String {
@@ -131,19 +130,12 @@ impl Describe for RaftRules {
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
-        if !self.changes {
-            return vec!["ChangeConfiguration", "ApplyConfiguration"];
-        }
-
-        let mut off = Vec::new();
-        if self.at_once {
-            off.push("ApplyConfiguration");
-        }
-        // Only the entries of two leaders can conflict.
-        if self.candidates == 1 || self.terms == 1 {
-            off.push("DeleteConflict");
-        }
-        off
+        off_if(&[
+            (!self.changes, &["ChangeConfiguration"]),
+            (!self.changes || self.at_once, &["ApplyConfiguration"]),
+            // Only the entries of two leaders can conflict.
+            (self.changes && (self.candidates == 1 || self.terms == 1), &["DeleteConflict"]),
+        ])
     }
 
     fn guards(&self) -> &'static [&'static str] {

@@ -6,46 +6,8 @@ use super::properties::{
 };
 use super::{Action, Log, RaftRules, Server, State};
 use proofmark_model_parts::{each, each_two};
-use proofmark_vocabulary::{BitSet, Clause, Message, Scene, Value};
+use proofmark_vocabulary::{BitSet, Clause, Scene, Value};
 use std::collections::BTreeMap;
-
-pub(super) const KINDS: &[&str] = &[
-    "Timeout",
-    "Vote",
-    "CountVote",
-    "BecomeLeader",
-    "Append",
-    "ChangeConfiguration",
-    "Accept",
-    "CountMatch",
-    "AdvanceCommit",
-    "LearnCommit",
-    "ApplyConfiguration",
-    "SeeTerm",
-    "StepDown",
-    "DeleteConflict",
-    "Resume",
-];
-
-pub(super) const fn kind(action: &Action) -> usize {
-    match action {
-        Action::Timeout(..) => 0,
-        Action::Vote(..) => 1,
-        Action::CountVote(..) => 2,
-        Action::BecomeLeader(_) => 3,
-        Action::Append(_) => 4,
-        Action::ChangeConfiguration(..) => 5,
-        Action::Accept(..) => 6,
-        Action::CountMatch(..) => 7,
-        Action::AdvanceCommit(..) => 8,
-        Action::LearnCommit(..) => 9,
-        Action::ApplyConfiguration(..) => 10,
-        Action::SeeTerm(..) => 11,
-        Action::StepDown(_) => 12,
-        Action::DeleteConflict(..) => 13,
-        Action::Resume(_) => 14,
-    }
-}
 
 /// Returns an action as a sentence, with these names of the servers and terms.
 pub fn words(action: Action, server: impl Fn(usize) -> String, term: impl Fn(u64) -> Value) -> String {
@@ -150,10 +112,6 @@ pub(super) fn of(before: &State, action: Action, after: &State) -> Scene {
         let (last_term, last) = last.unwrap_or_default();
         format!("RequestVote of term {term}, last entry {last} of term {last_term}")
     };
-    let delivered = |i: usize, from: usize, text: String| {
-        let message = Message { from, to: Some(i), text };
-        Scene { sent: vec![message.clone()], received: vec![message], ..Scene::at(i) }
-    };
     let leader = |i: usize, term: u64| {
         before.terms.get(&term).and_then(|said| said.leaders.without(i).iter().next()).unwrap_or(i)
     };
@@ -165,14 +123,15 @@ pub(super) fn of(before: &State, action: Action, after: &State) -> Scene {
         Action::CountVote(i, j) if before != after => Scene::at(i).receives(j, format!("vote in term {}", term(i))),
         Action::Accept(i, of, previous, last) if before != after => {
             let text = format!("AppendEntries of term {of}, entries {} to {last}", previous + 1);
-            delivered(i, leader(i, of), text).sends(leader(i, of), format!("match up to {last} in term {of}"))
+            Scene::at(i)
+                .receives_at_once(leader(i, of), text)
+                .sends(leader(i, of), format!("match up to {last} in term {of}"))
         }
         Action::CountMatch(i, j, index) if before != after && i != j => {
             Scene::at(i).receives(j, format!("match up to {index} in term {}", term(i)))
         }
-        Action::LearnCommit(i, index) if before != after => {
-            delivered(i, leader(i, term(i)), format!("AppendEntries of term {}, commit index {index}", term(i)))
-        }
+        Action::LearnCommit(i, index) if before != after => Scene::at(i)
+            .receives_at_once(leader(i, term(i)), format!("AppendEntries of term {}, commit index {index}", term(i))),
         Action::Timeout(i, _)
         | Action::Vote(i, ..)
         | Action::CountVote(i, _)

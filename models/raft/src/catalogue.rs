@@ -4,8 +4,9 @@ use super::log::{MOST_ENTRIES, MOST_REQUESTS};
 use super::message::MOST_MESSAGES;
 use super::mutants::MUTANTS;
 use super::{Bug, Change, Configuration, Raft, Servers, bounds};
+use proofmark_model_parts::declare::{choice, number, refuse, switch};
 use proofmark_model_parts::mutate;
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for Raft {
     type Bug = Bug;
@@ -17,70 +18,58 @@ impl Catalogued for Raft {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
-        let is = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
             number("servers", 1, 5, "how many servers there are"),
             number("terms", 1, 4, "the greatest term"),
-            number("requests", 0, i64::from(MOST_REQUESTS), "how many requests clients make"),
-            number(
-                "messages",
-                1,
-                i64::try_from(MOST_MESSAGES).unwrap_or(i64::MAX),
-                "how many messages can be in flight",
-            ),
+            number("requests", 0, MOST_REQUESTS.into(), "how many requests clients make"),
+            number("messages", 1, MOST_MESSAGES, "how many messages can be in flight"),
             number("duplicates", 0, 2, "how many messages the network may duplicate"),
             number("crashes", 0, 3, "how many crashes there may be"),
             number("batch", 1, 4, "how many entries a message can have"),
-            is("blank", "whether a leader begins its term with a blank entry"),
-            is("hints", "whether a follower that rejects entries tells the leader where their logs may match"),
-            Constant {
-                name: "pre-vote",
-                domain: Domain::Choice(&["none", "all", "all-but-first"]),
-                about: "which servers ask for pre-votes",
-            },
-            is("check-quorum", "whether a leader without a quorum steps down, and its followers ignore candidates"),
-            is("async-disk", "whether writes are durable only after a sync"),
+            switch("blank", "whether a leader begins its term with a blank entry"),
+            switch("hints", "whether a follower that rejects entries tells the leader where their logs may match"),
+            choice("pre-vote", &["none", "all", "all-but-first"], "which servers ask for pre-votes"),
+            switch("check-quorum", "whether a leader without a quorum steps down, and its followers ignore candidates"),
+            switch("async-disk", "whether writes are durable only after a sync"),
             number("compactions", 0, 3, "how many log compactions there may be"),
-            is("apply-lag", "whether committed entries are applied in a later step"),
-            Constant {
-                name: "change",
-                domain: Domain::Choice(&["none", "joint", "single"]),
-                about: "how members change: not at all, through a joint configuration, or one server at a time",
-            },
-            Constant {
-                name: "members",
-                domain: Domain::Choice(&["all", "replace", "grow", "shrink", "promote", "swap", "replace-two"]),
-                about: "how the voters change: `all` never; `replace` adds the last server and removes the first; \
+            switch("apply-lag", "whether committed entries are applied in a later step"),
+            choice(
+                "change",
+                &["none", "joint", "single"],
+                "how members change: not at all, through a joint configuration, or one server at a time",
+            ),
+            choice(
+                "members",
+                &["all", "replace", "grow", "shrink", "promote", "swap", "replace-two"],
+                "how the voters change: `all` never; `replace` adds the last server and removes the first; \
                         `grow` adds the last two, one at a time; `shrink` removes one of the last two; `promote` makes \
                         a learner a voter; `swap` also makes the first server a learner; `replace-two` adds the last \
                         two and keeps only the first of the others",
-            },
+            ),
             number("changes", 0, 3, "how many membership changes there may be"),
-            is("at-apply", "whether a configuration takes effect when it is applied, instead of when it is appended"),
+            switch(
+                "at-apply",
+                "whether a configuration takes effect when it is applied, instead of when it is appended",
+            ),
             number("transfers", 0, 2, "how many leadership transfers there may be"),
             number("reads", 0, 3, "how many reads clients make"),
-            is("leases", "whether a leader answers reads under a lease, without messages"),
-            is("follower-reads", "whether clients read at followers, instead of at the leader"),
-            Constant {
-                name: "links",
-                domain: Domain::Choice(&["all", "bridge"]),
-                about: "which links work: `all`; or with `bridge`, the network may split into two sides for good, and \
+            switch("leases", "whether a leader answers reads under a lease, without messages"),
+            switch("follower-reads", "whether clients read at followers, instead of at the leader"),
+            choice(
+                "links",
+                &["all", "bridge"],
+                "which links work: `all`; or with `bridge`, the network may split into two sides for good, and \
                         only the middle server reaches both",
-            },
+            ),
             number("window", 0, 3, "how many entries can be in flight to a follower; 0 switches off pipelining"),
-            is("answers", "whether clients wait for the answers to their requests"),
-            Constant {
-                name: "start",
-                domain: Domain::Choice(&["empty", "led"]),
-                about: "the initial state: `empty` has no leader and empty logs; with `led`, the first server is the \
+            switch("answers", "whether clients wait for the answers to their requests"),
+            choice(
+                "start",
+                &["empty", "led"],
+                "the initial state: `empty` has no leader and empty logs; with `led`, the first server is the \
                         leader, and all voters have its first entry",
-            },
-            Constant {
-                name: "candidates",
-                domain: Domain::Choice(&["all", "second-and-last"]),
-                about: "which servers' election timeouts can elapse",
-            },
+            ),
+            choice("candidates", &["all", "second-and-last"], "which servers' election timeouts can elapse"),
         ]
     }
 
@@ -136,7 +125,7 @@ impl Catalogued for Raft {
             },
             bug,
         };
-        m.fits_together().map_err(ConstantError::new)?;
+        m.fits_together()?;
         mutate!(m, ConfigurationAtApply => m.at_apply = true);
 
         let entries = m.max_entries();
@@ -177,9 +166,9 @@ impl Raft {
     }
 
     /// Checks that the constants are a combination that the model supports.
-    fn fits_together(&self) -> Result<(), String> {
+    fn fits_together(&self) -> Result<(), ConstantError> {
         let changes = self.change != Change::None;
-        let needs = [
+        refuse(&[
             (changes != (self.configurations.len() > 1), "`change` and `members` come together"),
             (changes != (self.changes > 0), "`change` and `changes` come together"),
             (self.at_apply && !(self.apply_lag && changes), "`at-apply` needs `apply-lag` and `change`"),
@@ -196,7 +185,6 @@ impl Raft {
                 "`start=led` needs `blank` or `requests`, and is not modelled with `pre-vote` or `async-disk`",
             ),
             (self.leases && !(self.check_quorum && self.reads > 0), "`leases` needs `check-quorum` and `reads`"),
-        ];
-        needs.into_iter().find(|(wrong, _)| *wrong).map_or(Ok(()), |(_, says)| Err(says.to_owned()))
+        ])
     }
 }

@@ -280,42 +280,24 @@ fn is_in_flight(s: &State, message: Message) -> [Condition; 2] {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{mutants::MUTANTS, scene};
+    use super::super::{locality::walk, mutants::MUTANTS, scene};
     use super::*;
     use proofmark_vocabulary::{Catalogued, Constants, Describe, Model};
     use std::collections::{BTreeMap, BTreeSet};
 
     /// Number of random walks at a bound, and with a bug, where most conditions are the same.
     const WALKS: [usize; 2] = [150, 20];
-    /// Number of steps in a walk.
-    const STEPS: usize = 80;
     /// In one of so many of their states, every action is asked for.
     const EVERY: usize = 101;
-
-    /// Returns the states of some random walks, and the actions that they list, by their words.
-    fn walk(m: &Raft, walks: usize) -> (Vec<State>, BTreeMap<String, Action>) {
-        let (mut states, mut known, mut actions, mut random) = (Vec::new(), BTreeMap::new(), Vec::new(), 1_u64);
-        for _ in 0..walks {
-            let mut next = m.init_states().pop();
-            for _ in 0..STEPS {
-                let Some(s) = next else { break };
-                states.push(s);
-                actions.clear();
-                m.actions(&s, &mut actions);
-                known.extend(actions.iter().map(|action| (m.action_in_words(action), *action)));
-                // Knuth's generator; its upper bits are the random ones.
-                random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-                let (before, after) = actions.split_at((random >> 33) as usize % (actions.len() + 1));
-                next = after.iter().chain(before).find_map(|&action| m.next_state(&s, action));
-            }
-        }
-        (states, known)
-    }
 
     /// Checks that every disabled action has a reason with a text, and that `unmet` names a condition exactly if the
     /// action is not listed.
     fn tells_why(m: &Raft, walks: usize, refused: &mut BTreeSet<&'static str>) {
-        let (states, known) = walk(m, walks);
+        let (mut states, mut known) = (Vec::new(), BTreeMap::new());
+        walk(m, walks, &mut 1, |s, actions| {
+            states.push(*s);
+            known.extend(actions.iter().map(|action| (m.action_in_words(action), *action)));
+        });
         let mut listed = Vec::new();
         for s in states.iter().step_by(EVERY) {
             listed.clear();

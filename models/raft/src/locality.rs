@@ -6,9 +6,28 @@
 use super::{Action, Kind, Message, Raft, State, scene};
 use proofmark_vocabulary::{Catalogued, Constants, Model, Profile};
 
-/// Number of random walks at a bound, and of steps in each.
+/// Number of random walks at a bound.
 const WALKS: usize = 40;
+/// Number of steps in a walk.
 const STEPS: usize = 80;
+
+/// Takes random walks, and visits each of their states with the actions that it lists.
+pub(super) fn walk(m: &Raft, walks: usize, random: &mut u64, mut visit: impl FnMut(&State, &[Action])) {
+    let mut actions = Vec::new();
+    for _ in 0..walks {
+        let mut next = m.init_states().pop();
+        for _ in 0..STEPS {
+            let Some(s) = next else { break };
+            actions.clear();
+            m.actions(&s, &mut actions);
+            visit(&s, &actions);
+            // Knuth's generator; its upper bits are the random ones.
+            *random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            let (before, after) = actions.split_at((*random >> 33) as usize % (actions.len() + 1));
+            next = after.iter().chain(before).find_map(|&action| m.next_state(&s, action));
+        }
+    }
+}
 
 /// Returns the part of the state that a server sees: its own variables, the budgets, and a received message. All else
 /// is as at the start.
@@ -66,23 +85,12 @@ fn steps_depend_on_one_server() {
     for bound in Raft::bounds().iter().filter(|bound| bound.profile == Profile::Ci) {
         let constants = Constants::choose(&Raft::constants(), &bound.constants, []).expect("the bound's constants fit");
         let m = Raft::new(&constants, None).expect("the bound's constants fit together");
-        for _ in 0..WALKS {
-            let mut next = m.init_states().pop();
-            let mut actions = Vec::new();
-            for _ in 0..STEPS {
-                let Some(s) = next else { break };
-                actions.clear();
-                m.actions(&s, &mut actions);
-                for &action in actions.iter().filter(|&&action| is_of_server(&m, action)) {
-                    check(&m, &s, action);
-                    checked += 1;
-                }
-                // Knuth's generator; its upper bits are the random ones.
-                random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-                let (before, after) = actions.split_at((random >> 33) as usize % (actions.len() + 1));
-                next = after.iter().chain(before).find_map(|&action| m.next_state(&s, action));
+        walk(&m, WALKS, &mut random, |s, actions| {
+            for &action in actions.iter().filter(|&&action| is_of_server(&m, action)) {
+                check(&m, s, action);
+                checked += 1;
             }
-        }
+        });
     }
     assert!(checked > 100_000, "{checked}");
 }

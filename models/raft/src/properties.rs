@@ -526,6 +526,14 @@ impl Raft {
 }
 
 impl Describe for Raft {
+    fn action_kinds(&self) -> &'static [&'static str] {
+        scene::KINDS
+    }
+
+    fn action_kind(&self, action: &Action) -> usize {
+        scene::kind(action)
+    }
+
     worded!();
     drawn!();
 

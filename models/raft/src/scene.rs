@@ -6,7 +6,7 @@ use super::properties::{
     holds_lease, knows_what_matches, lacks_or_loses, leads_completely, logs_match,
 };
 use super::{Action, Change, Configuration, Entry, Kind, Log, Message, Progress, Proposal, Raft, Role, Servers, State};
-use proofmark_model_parts::{each, each_two};
+use proofmark_model_parts::{each, each_two, off_if};
 use proofmark_vocabulary::{Clause, Fault, Message as Arrow, Scene, Value};
 
 pub(super) const KINDS: &[&str] = &[
@@ -104,8 +104,8 @@ pub(super) fn kind(action: &Action) -> usize {
 }
 
 pub(super) fn switched_off(m: &Raft) -> Vec<&'static str> {
-    let features = [
-        (m.pre_vote.is_empty(), &["BecomeCandidate", "HandlePreVote", "HandlePreVoteResponse"][..]),
+    off_if(&[
+        (m.pre_vote.is_empty(), &["BecomeCandidate", "HandlePreVote", "HandlePreVoteResponse"]),
         // Without blank entries the first leader has the first request at the start.
         (m.requests == u8::from(m.led && !m.blank), &["ClientRequest"]),
         (m.requests == 0 && !m.blank, &["AdvanceCommit"]),
@@ -144,8 +144,7 @@ pub(super) fn switched_off(m: &Raft) -> Vec<&'static str> {
                 "Lose",
             ],
         ),
-    ];
-    features.into_iter().filter(|(off, _)| *off).flat_map(|(_, kinds)| kinds.iter().copied()).collect()
+    ])
 }
 
 pub(super) fn words(action: &Action) -> String {

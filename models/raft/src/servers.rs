@@ -1,6 +1,6 @@
 //! Roles of servers, and a leader's `nextIndex` and `matchIndex`, packed into words.
 
-use proofmark_model_parts::{Few, Map, Small};
+use proofmark_model_parts::{Few, Map, small};
 use std::fmt;
 use zerocopy::{Immutable, IntoBytes};
 
@@ -33,19 +33,7 @@ impl Role {
     }
 }
 
-impl Small for Role {
-    const BITS: u32 = 4;
-
-    #[inline]
-    fn bits(self) -> u64 {
-        self as u64
-    }
-
-    #[inline]
-    fn of(bits: u64) -> Self {
-        [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader, Role::Down][bits as usize]
-    }
-}
+small!(Role, 4 bits: 0 => Follower, 1 => PreCandidate, 2 => Candidate, 3 => Leader, _ => Down);
 
 /// A set of servers.
 pub type Servers = Few;

@@ -1,8 +1,9 @@
 //! Paxos's bugs and mutants, and its bounds.
 
 use super::{Guard, Messages, PROMISES_NEVER_DECREASE, SingleDecreePaxos, VOTED_BALLOTS_STARTED};
+use proofmark_model_parts::declare::number;
 use proofmark_model_parts::{QUORUM, quorum_of};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,9 +98,9 @@ impl Catalogued for SingleDecreePaxos {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant { name: "acceptors", domain: Domain::Integer(1, 5), about: "how many acceptors there are" },
-            Constant { name: "values", domain: Domain::Integer(1, 3), about: "how many values there are to propose" },
-            Constant { name: "ballots", domain: Domain::Integer(1, 4), about: "how many ballots there are, from 0" },
+            number("acceptors", 1, 5, "how many acceptors there are"),
+            number("values", 1, 3, "how many values there are to propose"),
+            number("ballots", 1, 4, "how many ballots there are, from 0"),
             QUORUM,
         ]
     }

@@ -6,7 +6,8 @@ use super::properties::{
     SEQUENCERS_INCREASE, SEQUENCERS_KEPT, STEPS_DOWN, TERMINATION, WRONG_SUSPICION_IS_SAFE,
 };
 use super::{Failover, Guard};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::number;
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -202,14 +203,13 @@ impl Catalogued for Failover {
     ];
 
     fn constants() -> Vec<Constant> {
-        let constant = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
         vec![
-            constant("nodes", 1, 3, "how many nodes may be the master"),
-            constant("clients", 0, 3, "how many clients use the lock; 0 for no lock"),
-            constant("participants", 0, 3, "how many participants the transaction has; 0 for no transaction"),
-            constant("requests", 0, 3, "how many requests for the lock there may be"),
-            constant("wrong", 0, 3, "how many times a running process may be suspected"),
-            constant("crashes", 0, 2, "how many crashes there may be"),
+            number("nodes", 1, 3, "how many nodes may be the master"),
+            number("clients", 0, 3, "how many clients use the lock; 0 for no lock"),
+            number("participants", 0, 3, "how many participants the transaction has; 0 for no transaction"),
+            number("requests", 0, 3, "how many requests for the lock there may be"),
+            number("wrong", 0, 3, "how many times a running process may be suspected"),
+            number("crashes", 0, 2, "how many crashes there may be"),
         ]
     }
 

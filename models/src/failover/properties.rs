@@ -1,7 +1,7 @@
 //! Safety and liveness properties of failover.
 
 use super::{Action, Decision, Doing, Entry, Failover, Guard, State, Who, of_holding, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded, worded};
+use proofmark_model_parts::{Few, drawn, guarded, kinds, worded};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
@@ -492,6 +492,17 @@ impl Failover {
 }
 
 impl Describe for Failover {
+    kinds! {
+        Action:
+        Suspect, TakeOver, ReadLog, Append, Refuse,
+        ProposeGrant = Action::Propose(_, Entry::Grant(..)),
+        ProposeRelease = Action::Propose(_, Entry::Release(_)),
+        ProposeRevoke = Action::Propose(_, Entry::Revoke(_)),
+        TellGrant, Ask, Hold, Operate, Release,
+        ProposeDecision = Action::Propose(_, Entry::Decide(_)),
+        TellOutcome, Prepare, ChooseToAbort, Learn, Crash, Restart,
+    }
+
     guarded!();
     drawn!();
     worded!();

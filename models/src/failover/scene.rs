@@ -8,9 +8,9 @@ use super::properties::{
 use super::{
     Action, Decision, Doing, Entry, Failover, MOST_CLIENTS, MOST_SEQUENCER, Node, State, Who, of_holding, of_outcome,
 };
-use proofmark_model_parts::{Few, each};
+use proofmark_model_parts::{Few, each, off_if};
 use proofmark_model_problems::transaction_commit::Phase;
-use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
+use proofmark_vocabulary::{Clause, Fault, Scene, Value};
 
 /// The nodes, the log, the clients, the resource and the participants.
 pub(super) fn processes(m: &Failover) -> Vec<String> {
@@ -42,7 +42,7 @@ pub(super) fn of(m: &Failover, before: &State, action: Action, _: &State) -> Sce
     match action {
         Action::Suspect(who) => at(who),
         Action::TakeOver(n) => at(Who::Node(n)).sends(log(m), "a term begins"),
-        Action::ReadLog(n) => at_once(at(Who::Node(n)), log(m), "all entries"),
+        Action::ReadLog(n) => at(Who::Node(n)).receives_at_once(log(m), "all entries"),
         Action::Propose(n, entry) => {
             heard(m, before, at(Who::Node(n)), entry).sends(log(m), said(before.nodes[n].term, entry))
         }
@@ -57,7 +57,7 @@ pub(super) fn of(m: &Failover, before: &State, action: Action, _: &State) -> Sce
         },
         Action::Operate(c) => {
             let text = before.sequencer.get(c).map_or_else(String::new, |of| format!("operation, sequencer {of}"));
-            at_once(Scene::at(resource(m)), line(m, Who::Client(c)), &text)
+            Scene::at(resource(m)).receives_at_once(line(m, Who::Client(c)), text)
         }
         Action::Release(c) => match before.sequencer.get(c) {
             Some(sequencer) => at(Who::Client(c)).sends(None, gives_back(sequencer)),
@@ -72,14 +72,6 @@ pub(super) fn of(m: &Failover, before: &State, action: Action, _: &State) -> Sce
         Action::Crash(who) => at(who).fault(Fault::Crash),
         Action::Restart(who) => at(who).fault(Fault::Restart),
     }
-}
-
-/// Adds a message that is sent and received in the same step.
-fn at_once(mut scene: Scene, from: usize, text: &str) -> Scene {
-    let message = Message { from, to: scene.process, text: text.to_owned() };
-    scene.sent.push(message.clone());
-    scene.received.push(message);
-    scene
 }
 
 /// Adds the messages on which a master bases an entry to the scene.
@@ -123,78 +115,18 @@ pub(super) fn words_of(entry: Entry) -> String {
     }
 }
 
-/// The kinds of action.
-pub(super) const KINDS: &[&str] = &[
-    "Suspect",
-    "TakeOver",
-    "ReadLog",
-    "Append",
-    "Refuse",
-    "ProposeGrant",
-    "ProposeRelease",
-    "ProposeRevoke",
-    "TellGrant",
-    "Ask",
-    "Hold",
-    "Operate",
-    "Release",
-    "ProposeDecision",
-    "TellOutcome",
-    "Prepare",
-    "ChooseToAbort",
-    "Learn",
-    "Crash",
-    "Restart",
-];
-
-pub(super) fn kind(action: &Action) -> usize {
-    match action {
-        Action::Suspect(_) => 0,
-        Action::TakeOver(_) => 1,
-        Action::ReadLog(_) => 2,
-        Action::Append(_) => 3,
-        Action::Refuse(_) => 4,
-        Action::Propose(_, Entry::Grant(..)) => 5,
-        Action::Propose(_, Entry::Release(_)) => 6,
-        Action::Propose(_, Entry::Revoke(_)) => 7,
-        Action::TellGrant(..) => 8,
-        Action::Ask(_) => 9,
-        Action::Hold(..) => 10,
-        Action::Operate(_) => 11,
-        Action::Release(_) => 12,
-        Action::Propose(_, Entry::Decide(_)) => 13,
-        Action::TellOutcome(..) => 14,
-        Action::Prepare(_) => 15,
-        Action::ChooseToAbort(_) => 16,
-        Action::Learn(..) => 17,
-        Action::Crash(_) => 18,
-        Action::Restart(_) => 19,
-    }
-}
-
 /// Returns the kinds of action that the constants disable.
 pub(super) fn switched_off(m: &Failover) -> Vec<&'static str> {
     let suspects = m.wrong > 0 || m.crashes > 0;
-    let mut off = Vec::new();
-    if m.clients == 0 {
-        off.extend(&KINDS[5..13]);
-    } else if !suspects {
-        off.push("ProposeRevoke");
-    }
-    if m.participants == 0 {
-        off.extend(&KINDS[13..18]);
-    }
-    if m.crashes == 0 {
-        off.extend(&KINDS[18..]);
-    }
-    if !suspects {
-        off.push("Suspect");
-    }
-    // A single node begins a second term only after a crash.
-    if !suspects || m.nodes == 1 && m.crashes == 0 {
-        off.extend(["TakeOver", "ReadLog", "Refuse"]);
-    }
-    off
+    off_if(&[
+        (m.clients == 0, &["ProposeGrant", "ProposeRelease", "TellGrant", "Ask", "Hold", "Operate", "Release"]),
+        (m.clients == 0 || !suspects, &["ProposeRevoke"]),
+        (m.participants == 0, &["ProposeDecision", "TellOutcome", "Prepare", "ChooseToAbort", "Learn"]),
+        (m.crashes == 0, &["Crash", "Restart"]),
+        (!suspects, &["Suspect"]),
+        // A single node begins a second term only after a crash.
+        (!suspects || m.nodes == 1 && m.crashes == 0, &["TakeOver", "ReadLog", "Refuse"]),
+    ])
 }
 
 pub(super) fn words(action: &Action) -> String {

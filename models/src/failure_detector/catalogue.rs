@@ -2,7 +2,8 @@
 
 use super::mutants::{Bug, MUTANTS};
 use super::{FailureDetector, MOST_LATE, MOST_NODES, bounds};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_model_parts::declare::{number, refuse, switch};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for FailureDetector {
     type Bug = Bug;
@@ -15,12 +16,6 @@ impl Catalogued for FailureDetector {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most: usize, about| Constant {
-            name,
-            domain: Domain::Integer(least, i64::try_from(most).unwrap_or(i64::MAX)),
-            about,
-        };
-        let is = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
             number("nodes", 2, MOST_NODES, "how many nodes there are"),
             number("helpers", 0, 2, "how many helpers are asked for an indirect probe, at most"),
@@ -30,11 +25,11 @@ impl Catalogued for FailureDetector {
             number("restarts", 0, 2, "how many restarts there may be"),
             number("late", 0, MOST_LATE, "how many rumours (gossip messages) may be delayed"),
             number("duplicates", 0, 2, "how many times a delayed rumour may be duplicated"),
-            is("durable", "whether a node's incarnation number survives a crash"),
-            is("removal", "whether dead nodes are removed from the member list"),
-            is("tombstones", "whether a node remembers the incarnations of removed members"),
-            is("resurrection", "whether a running node refutes a rumour that it is dead"),
-            is("reconnects", "whether a node tries to rejoin removed members even if it still knows live ones"),
+            switch("durable", "whether a node's incarnation number survives a crash"),
+            switch("removal", "whether dead nodes are removed from the member list"),
+            switch("tombstones", "whether a node remembers the incarnations of removed members"),
+            switch("resurrection", "whether a running node refutes a rumour that it is dead"),
+            switch("reconnects", "whether a node tries to rejoin removed members even if it still knows live ones"),
         ]
     }
 
@@ -60,7 +55,7 @@ impl Catalogued for FailureDetector {
             reconnects: constants.is("reconnects"),
             bug,
         };
-        let needs = [
+        refuse(&[
             (
                 m.crashes == 0 && m.wrong_timeouts == 0,
                 "no node can ever be suspected: set `crashes` or `wrong-timeouts` to at least 1",
@@ -82,10 +77,7 @@ impl Catalogued for FailureDetector {
                 "without `resurrection`, a node that forgets its incarnation can never rejoin: `restarts` needs \
                  `durable`",
             ),
-        ];
-        match needs.into_iter().find(|(wrong, _)| *wrong) {
-            Some((_, says)) => Err(ConstantError::new(says)),
-            None => Ok(m),
-        }
+        ])?;
+        Ok(m)
     }
 }

@@ -1,7 +1,7 @@
 //! Properties of a failure detector: those of Chandra and Toueg, section 3, and of SWIM's incarnations.
 
 use super::{Action, DEATHS, Entry, FailureDetector, Guard, RESTARTS, State, Status, TIMEOUTS, scene};
-use proofmark_model_parts::{Few, drawn, guarded, worded};
+use proofmark_model_parts::{Few, drawn, guarded, kinds, worded};
 use proofmark_vocabulary::{Describe, Fairness, Property, Temporal};
 
 pub(super) const INCARNATIONS_HAVE_CAUSES: &str = "each incarnation is due to a restart or a refutation";
@@ -396,6 +396,12 @@ impl FailureDetector {
 }
 
 impl Describe for FailureDetector {
+    kinds! {
+        Action:
+        Timeout, Ack, Reach, Relay, Fail, Suspect, Confirm, Remove, Gossip, Delay, Deliver, Duplicate, Join, Crash,
+        Restart, Stabilise,
+    }
+
     drawn!();
     worded!();
     guarded!();

@@ -6,27 +6,8 @@ use super::properties::{
 };
 use super::{Action, FailureDetector, Probe, Rumour, State};
 use super::{CRASHES, DEATHS, DUPLICATES, LATE, RESTARTS, TIMEOUTS};
-use proofmark_model_parts::each;
-use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
-
-pub(super) const KINDS: &[&str] = &[
-    "Timeout",
-    "Ack",
-    "Reach",
-    "Relay",
-    "Fail",
-    "Suspect",
-    "Confirm",
-    "Remove",
-    "Gossip",
-    "Delay",
-    "Deliver",
-    "Duplicate",
-    "Join",
-    "Crash",
-    "Restart",
-    "Stabilise",
-];
+use proofmark_model_parts::{each, off_if};
+use proofmark_vocabulary::{Clause, Fault, Scene, Value};
 
 /// The budgets, and where they are counted.
 const BUDGETS: [(&str, usize); 6] = [
@@ -38,27 +19,6 @@ const BUDGETS: [(&str, usize); 6] = [
     ("duplicates", DUPLICATES),
 ];
 
-pub(super) fn kind(action: &Action) -> usize {
-    match action {
-        Action::Timeout(..) => 0,
-        Action::Ack(_) => 1,
-        Action::Reach(..) => 2,
-        Action::Relay(..) => 3,
-        Action::Fail(..) => 4,
-        Action::Suspect(_) => 5,
-        Action::Confirm(..) => 6,
-        Action::Remove(..) => 7,
-        Action::Gossip(..) => 8,
-        Action::Delay(..) => 9,
-        Action::Deliver(_) => 10,
-        Action::Duplicate(_) => 11,
-        Action::Join(..) => 12,
-        Action::Crash(_) => 13,
-        Action::Restart(_) => 14,
-        Action::Stabilise => 15,
-    }
-}
-
 /// Returns the kinds of action that the constants disable.
 pub(super) fn switched_off(m: &FailureDetector) -> Vec<&'static str> {
     let no_probe = m.wrong_timeouts == 0 && m.crashes == 0;
@@ -67,24 +27,19 @@ pub(super) fn switched_off(m: &FailureDetector) -> Vec<&'static str> {
     let never_reached = m.helpers == 0 || never_up;
     let reborn = m.restarts > 0 || m.wrong_timeouts > 0 && m.resurrection && m.false_deaths > 0;
     let all_removed = usize::from(m.crashes + m.false_deaths) + 1 >= m.nodes;
-    let off = [
-        ("Timeout", no_probe),
-        ("Ack", never_up),
-        ("Reach", never_reached),
-        ("Relay", never_reached),
-        ("Fail", no_probe || m.helpers == 0),
-        ("Suspect", no_probe),
-        ("Confirm", m.crashes == 0 && m.false_deaths == 0),
-        ("Remove", !m.removal),
-        ("Delay", m.late == 0),
-        ("Deliver", m.late == 0),
-        ("Duplicate", m.duplicates == 0),
-        ("Join", m.restarts == 0 && !m.reconnects && !(m.removal && reborn && all_removed)),
-        ("Gossip", no_probe),
-        ("Crash", m.crashes == 0),
-        ("Restart", m.restarts == 0),
-    ];
-    off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+    off_if(&[
+        (no_probe, &["Timeout", "Suspect", "Gossip"]),
+        (never_up, &["Ack"]),
+        (never_reached, &["Reach", "Relay"]),
+        (no_probe || m.helpers == 0, &["Fail"]),
+        (m.crashes == 0 && m.false_deaths == 0, &["Confirm"]),
+        (!m.removal, &["Remove"]),
+        (m.late == 0, &["Delay", "Deliver"]),
+        (m.duplicates == 0, &["Duplicate"]),
+        (m.restarts == 0 && !m.reconnects && !(m.removal && reborn && all_removed), &["Join"]),
+        (m.crashes == 0, &["Crash"]),
+        (m.restarts == 0, &["Restart"]),
+    ])
 }
 
 pub(super) fn words(action: &Action) -> String {
@@ -125,10 +80,7 @@ pub(super) fn processes(m: &FailureDetector) -> Vec<String> {
 
 pub(super) fn of(m: &FailureDetector, before: &State, action: Action, _: &State) -> Scene {
     let target = |i: usize| before.probe[i].target().map_or_else(|| "nobody".to_owned(), |k| format!("node {k}"));
-    let passes = |from: usize, to: usize, text: String| {
-        let message = Message { from, to: Some(to), text };
-        Scene { sent: vec![message.clone()], received: vec![message], ..Scene::at(to) }
-    };
+    let passes = |from: usize, to: usize, text: String| Scene::at(to).receives_at_once(from, text);
     let tells = |i: usize, j: usize, k: usize| m.told(before, i, k).map(|says| Rumour::new(i, j, k, says).to_string());
     match action {
         Action::Timeout(i, k, helpers) => {

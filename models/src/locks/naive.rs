@@ -20,11 +20,12 @@ mod picture;
 mod refinement;
 
 use self::refinement::ExcludesMutually;
-use proofmark_model_parts::{Map, each, each_two, guarded, guards, mutate, small};
+use proofmark_model_parts::declare::{choice, number};
+use proofmark_model_parts::{Map, each, each_two, guarded, guards, kinds, mutate, off_if, small};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{
-    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Domain, Fairness, Fault,
-    Model, Mutant, Picture, Property, Scene, Temporal, Value,
+    Bound, BoundRow, Catalogued, Clause, Constant, ConstantError, Constants, Counts, Describe, Fairness, Fault, Model,
+    Mutant, Picture, Property, Scene, Temporal, Value,
 };
 
 /// The constants, and the bug planted in the model, if any.
@@ -314,21 +315,7 @@ impl NaiveLock {
 }
 
 impl Describe for NaiveLock {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &["Try", "Acquire", "Release", "GiveUp", "Crash", "Replicate", "Failover"]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Try(_) => 0,
-            Action::Acquire(_) => 1,
-            Action::Release(_) => 2,
-            Action::GiveUp(_) => 3,
-            Action::Crash(_) => 4,
-            Action::Replicate => 5,
-            Action::Failover => 6,
-        }
-    }
+    kinds! { Action: Try, Acquire, Release, GiveUp, Crash, Replicate, Failover }
 
     fn action_in_words(&self, action: &Action) -> String {
         match action {
@@ -385,12 +372,11 @@ impl Describe for NaiveLock {
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
-        let off = [
-            ("Crash", self.crashes == 0),
-            ("Replicate", !self.is_asynchronous() || self.failovers == 0),
-            ("Failover", self.failovers == 0),
-        ];
-        off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+        off_if(&[
+            (self.crashes == 0, &["Crash"]),
+            (!self.is_asynchronous() || self.failovers == 0, &["Replicate"]),
+            (self.failovers == 0, &["Failover"]),
+        ])
     }
 
     guarded!();
@@ -483,23 +469,19 @@ impl Catalogued for NaiveLock {
 
     fn constants() -> Vec<Constant> {
         vec![
-            Constant {
-                name: "lock",
-                domain: Domain::Choice(&["set-if-absent", "holder-table"]),
-                about: "whether a client checks its own table of locks before it deletes the key",
-            },
-            Constant {
-                name: "replication",
-                domain: Domain::Choice(&["asynchronous", "synchronous"]),
-                about: "whether the server answers before its replica has the write",
-            },
-            Constant { name: "clients", domain: Domain::Integer(1, 9), about: "how many clients there are" },
-            Constant { name: "crashes", domain: Domain::Integer(0, 9), about: "how many clients may crash" },
-            Constant {
-                name: "failovers",
-                domain: Domain::Integer(0, 9),
-                about: "how many times the replica may take over",
-            },
+            choice(
+                "lock",
+                &["set-if-absent", "holder-table"],
+                "whether a client checks its own table of locks before it deletes the key",
+            ),
+            choice(
+                "replication",
+                &["asynchronous", "synchronous"],
+                "whether the server answers before its replica has the write",
+            ),
+            number("clients", 1, 9, "how many clients there are"),
+            number("crashes", 0, 9, "how many clients may crash"),
+            number("failovers", 0, 9, "how many times the replica may take over"),
         ]
     }
 

@@ -3,7 +3,8 @@
 use super::bounds;
 use super::mutants::{Bug, MUTANTS};
 use super::{Disk, Paxos};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number, switch};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for Paxos {
     type Bug = Bug;
@@ -16,24 +17,22 @@ impl Catalogued for Paxos {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, most, about| Constant { name, domain: Domain::Integer(1, most), about };
-        let quorum = |name, about| Constant { name, domain: Domain::Choice(&["majority", "1", "2", "3", "4"]), about };
-        let switch = |name, about| Constant { name, domain: Domain::Boolean, about };
+        let quorum = |name, about| choice(name, &["majority", "1", "2", "3", "4"], about);
         vec![
-            number("servers", 4, "how many servers there are, each an acceptor"),
-            number("proposers", 4, "how many of them are proposers"),
-            number("replicas", 4, "how many of them are replicas"),
-            number("ballots", 4, "how many ballots there are"),
-            number("slots", 3, "how many slots the log has"),
-            number("commands", 3, "how many commands clients submit"),
+            number("servers", 1, 4, "how many servers there are, each an acceptor"),
+            number("proposers", 1, 4, "how many of them are proposers"),
+            number("replicas", 1, 4, "how many of them are replicas"),
+            number("ballots", 1, 4, "how many ballots there are"),
+            number("slots", 1, 3, "how many slots the log has"),
+            number("commands", 1, 3, "how many commands clients submit"),
             quorum("prepare-quorum", "how many promises a proposer needs to become the leader"),
             quorum("accept-quorum", "how many acceptors must accept a value to choose it"),
-            Constant { name: "crashes", domain: Domain::Integer(0, 2), about: "how many crashes there may be" },
-            Constant {
-                name: "disk",
-                domain: Domain::Choice(&["synchronous", "asynchronous"]),
-                about: "whether an acceptor's writes are durable at once, or only after a sync",
-            },
+            number("crashes", 0, 2, "how many crashes there may be"),
+            choice(
+                "disk",
+                &["synchronous", "asynchronous"],
+                "whether an acceptor's writes are durable at once, or only after a sync",
+            ),
             switch("disk-loss", "whether a crash may destroy the server's disk"),
             switch("forwarding", "whether commands are forwarded to the proposers, or known from the start"),
             switch("trimming", "whether checkpoints are written and logs are trimmed"),

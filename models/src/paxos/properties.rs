@@ -2,7 +2,7 @@
 
 use super::refinement::ReplicasCommit;
 use super::{Action, Disk, Few, Guard, Log, NO_OP, Paxos, Phase, State, Vote, picture, scene};
-use proofmark_model_parts::{drawn, guarded};
+use proofmark_model_parts::{drawn, guarded, kinds, off_if};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) const PROMISES_NEVER_DECREASE: &str = "durable promises never decrease";
@@ -443,77 +443,25 @@ pub(super) const APPLICABLE: &str = "every chosen value can be applied";
 pub(super) const LIVENESS: &[&str] = &[LONE_PROPOSER_SUCCEEDS, SUBMITTED, REPLICA_CATCHES_UP, FAILOVER, APPLICABLE];
 
 impl Describe for Paxos {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        &[
-            "Prepare",
-            "Promise",
-            "BecomeLeader",
-            "Adopt",
-            "FillGap",
-            "Propose",
-            "Accept",
-            "Sync",
-            "Learn",
-            "CatchUp",
-            "Apply",
-            "Checkpoint",
-            "Trim",
-            "Submit",
-            "Forward",
-            "BeginRead",
-            "Confirm",
-            "ServeRead",
-            "Crash",
-            "Restart",
-            "LoseDisk",
-        ]
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        match action {
-            Action::Prepare(_) => 0,
-            Action::Promise(..) => 1,
-            Action::BecomeLeader(..) => 2,
-            Action::Adopt(..) => 3,
-            Action::FillGap(..) => 4,
-            Action::Propose(..) => 5,
-            Action::Accept(..) => 6,
-            Action::Sync(_) => 7,
-            Action::Learn(..) => 8,
-            Action::CatchUp(..) => 9,
-            Action::Apply(..) => 10,
-            Action::Checkpoint(_) => 11,
-            Action::Trim(_) => 12,
-            Action::Submit(_) => 13,
-            Action::Forward(..) => 14,
-            Action::BeginRead(_) => 15,
-            Action::Confirm(_) => 16,
-            Action::ServeRead(_) => 17,
-            Action::Crash(_) => 18,
-            Action::Restart(_) => 19,
-            Action::LoseDisk(_) => 20,
-        }
+    kinds! {
+        Action:
+        Prepare, Promise, BecomeLeader, Adopt, FillGap, Propose, Accept, Sync, Learn, CatchUp, Apply, Checkpoint, Trim,
+        Submit, Forward, BeginRead, Confirm, ServeRead, Crash, Restart, LoseDisk,
     }
 
     fn switched_off(&self) -> Vec<&'static str> {
         let (alone, few) = (self.ballots == 1, self.slots == 1 || self.commands == 1);
-        let off = [
-            ("Adopt", alone),
-            ("FillGap", alone || few),
-            ("Sync", self.disk == Disk::Synchronous),
-            ("CatchUp", self.replicas == 1),
-            ("Checkpoint", !self.trimming),
-            ("Trim", !self.trimming),
-            ("Submit", !self.forwarding),
-            ("Forward", !self.forwarding),
-            ("BeginRead", !self.reads),
-            ("Confirm", !self.reads),
-            ("ServeRead", !self.reads),
-            ("Crash", self.crashes == 0),
-            ("Restart", self.crashes == 0),
-            ("LoseDisk", !self.disk_loss),
-        ];
-        off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+        off_if(&[
+            (alone, &["Adopt"]),
+            (alone || few, &["FillGap"]),
+            (self.disk == Disk::Synchronous, &["Sync"]),
+            (self.replicas == 1, &["CatchUp"]),
+            (!self.trimming, &["Checkpoint", "Trim"]),
+            (!self.forwarding, &["Submit", "Forward"]),
+            (!self.reads, &["BeginRead", "Confirm", "ServeRead"]),
+            (self.crashes == 0, &["Crash", "Restart"]),
+            (!self.disk_loss, &["LoseDisk"]),
+        ])
     }
 
     fn action_in_words(&self, action: &Action) -> String {

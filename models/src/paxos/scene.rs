@@ -54,8 +54,8 @@ pub(super) fn of(m: &Paxos, before: &State, action: Action, after: &State) -> Sc
             let others = (0..m.replicas).map(|r| (r, before.replicas[r].checkpoint)).filter(|(_, slots)| *slots > 0);
             others.fold(scene, |scene, (r, slots)| scene.hears(r, checkpoint(slots)))
         }
-        Action::Forward(c, _) => said_by(scene, clients, &value(c)),
-        Action::BeginRead(p) => said_by(scene, clients, "read").sends(None, asks(before.proposers[p].ballot)),
+        Action::Forward(c, _) => scene.receives_at_once(clients, value(c)),
+        Action::BeginRead(p) => scene.receives_at_once(clients, "read").sends(None, asks(before.proposers[p].ballot)),
         Action::Confirm(_) => confirms(scene, before),
         Action::ServeRead(_) => serves(scene, before, clients),
     }
@@ -77,17 +77,9 @@ fn acknowledged(m: &Paxos, before: &State, after: &State, mut scene: Scene) -> S
     scene
 }
 
-/// Returns a message that is sent and received in the same step.
-fn said_by(mut scene: Scene, from: usize, text: &str) -> Scene {
-    let message = Message { from, to: scene.process, text: text.to_owned() };
-    scene.sent.push(message.clone());
-    scene.received.push(message);
-    scene
-}
-
 fn told(scene: Scene, s: &State, other: usize, slot: usize) -> Scene {
     match s.replicas[other].learned.get(slot) {
-        Some(v) => said_by(scene, other, &format!("slot {slot} is {}", value(v))),
+        Some(v) => scene.receives_at_once(other, format!("slot {slot} is {}", value(v))),
         None => scene,
     }
 }

@@ -5,7 +5,8 @@ use super::properties::{
     PROMISED_BALLOTS_STARTED,
 };
 use super::{Guard, Messages, PaxosCommit};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{number, switch};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,14 +145,12 @@ impl Catalogued for PaxosCommit {
     ];
 
     fn constants() -> Vec<Constant> {
-        let bundled = "whether phases 1a, 1b and 2a cover all instances at once";
-        let managers = "how many resource managers there are";
         vec![
-            Constant { name: "managers", domain: Domain::Integer(1, 3), about: managers },
-            Constant { name: "acceptors", domain: Domain::Integer(1, 5), about: "how many acceptors there are" },
-            Constant { name: "ballots", domain: Domain::Integer(2, 4), about: "how many ballots there are, from 0" },
-            Constant { name: "bundled", domain: Domain::Boolean, about: bundled },
-            Constant { name: "crashes", domain: Domain::Integer(0, 3), about: "how many crashes there may be" },
+            number("managers", 1, 3, "how many resource managers there are"),
+            number("acceptors", 1, 5, "how many acceptors there are"),
+            number("ballots", 2, 4, "how many ballots there are, from 0"),
+            switch("bundled", "whether phases 1a, 1b and 2a cover all instances at once"),
+            number("crashes", 0, 3, "how many crashes there may be"),
         ]
     }
 

@@ -2,7 +2,7 @@
 
 use super::refinement::CommitsTransactions;
 use super::{Action, Guard, Message, Node, PaxosCommit, State, Vote, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded, worded};
+use proofmark_model_parts::{Few, drawn, guarded, kinds, worded};
 use proofmark_model_problems::transaction_commit::{Phase, TransactionCommit};
 use proofmark_model_problems::voting::{self, Voting};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
@@ -389,6 +389,20 @@ impl PaxosCommit {
 }
 
 impl Describe for PaxosCommit {
+    kinds! {
+        Action:
+        RMPrepare = Action::RmPrepare(_),
+        RMChooseToAbort = Action::RmChooseToAbort(_),
+        RMRcvCommitMsg = Action::RmRcvCommitMsg(_),
+        RMRcvAbortMsg = Action::RmRcvAbortMsg(_),
+        Phase1a, Phase1b, Phase2a, Phase2b, Commit, Abort,
+        RMCrash = Action::Crash(Node::Manager(_)),
+        AcceptorCrash = Action::Crash(Node::Acceptor(_)),
+        LeaderCrash = Action::Crash(Node::Leader(_)),
+        RMRestart = Action::Restart(Node::Manager(_)),
+        AcceptorRestart = Action::Restart(_),
+    }
+
     guarded!();
     drawn!();
     worded!();

@@ -4,7 +4,7 @@ use super::properties::{
     ANNOUNCES_CHOSEN_OUTCOME, CAN_STILL_DECIDE, CRASHED_MANAGER_BLOCKS_NONE, PROMISED_BALLOTS_STARTED,
 };
 use super::{Action, Message, Node, PaxosCommit, State, Vote};
-use proofmark_model_parts::{Few, each};
+use proofmark_model_parts::{Few, each, off_if};
 use proofmark_model_problems::transaction_commit::Phase;
 use proofmark_vocabulary::{Clause, Fault, Message as Arrow, Scene, Value};
 
@@ -87,47 +87,8 @@ fn arrow(m: &PaxosCommit, message: Message, by: Option<usize>) -> Arrow {
     Arrow { from, to, text }
 }
 
-/// The kinds of action. `Decide` has one for each outcome, and crashes and restarts have one for each role.
-pub(super) const KINDS: &[&str] = &[
-    "RMPrepare",
-    "RMChooseToAbort",
-    "RMRcvCommitMsg",
-    "RMRcvAbortMsg",
-    "Phase1a",
-    "Phase1b",
-    "Phase2a",
-    "Phase2b",
-    "Commit",
-    "Abort",
-    "RMCrash",
-    "AcceptorCrash",
-    "LeaderCrash",
-    "RMRestart",
-    "AcceptorRestart",
-];
-
-pub(super) fn kind(action: &Action) -> usize {
-    match action {
-        Action::RmPrepare(_) => 0,
-        Action::RmChooseToAbort(_) => 1,
-        Action::RmRcvCommitMsg(_) => 2,
-        Action::RmRcvAbortMsg(_) => 3,
-        Action::Phase1a(..) => 4,
-        Action::Phase1b(..) => 5,
-        Action::Phase2a(..) => 6,
-        Action::Phase2b(..) => 7,
-        Action::Commit(_) => 8,
-        Action::Abort(_) => 9,
-        Action::Crash(Node::Manager(_)) => 10,
-        Action::Crash(Node::Acceptor(_)) => 11,
-        Action::Crash(Node::Leader(_)) => 12,
-        Action::Restart(Node::Manager(_)) => 13,
-        Action::Restart(_) => 14,
-    }
-}
-
 pub(super) fn switched_off(m: &PaxosCommit) -> Vec<&'static str> {
-    if m.crashes > 0 { Vec::new() } else { KINDS[10..].to_vec() }
+    off_if(&[(m.crashes == 0, &["RMCrash", "AcceptorCrash", "LeaderCrash", "RMRestart", "AcceptorRestart"])])
 }
 
 pub(super) fn words(action: &Action) -> String {

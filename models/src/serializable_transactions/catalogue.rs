@@ -2,7 +2,8 @@
 
 use super::{Budget, Bug, Request, SerializableTransactions, mutants};
 use proofmark_model_parts::Few;
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number, switch};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 impl Catalogued for SerializableTransactions {
     type Bug = Bug;
@@ -15,19 +16,17 @@ impl Catalogued for SerializableTransactions {
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, about| Constant { name, domain: Domain::Integer(0, 2), about };
         vec![
-            Constant { name: "workload", domain: Domain::Choice(WORKLOADS), about: "which requests clients send" },
-            number("retries", "how many times a coordinator may retry a request"),
-            number("timeouts", "how many attempts may time out at their coordinator"),
-            number("crashes", "how many times a leader may crash"),
-            number("deposals", "how many times a leader may be replaced without noticing"),
-            Constant {
-                name: "horizons",
-                domain: Domain::Boolean,
-                about: "whether participants discard their records of attempts before a coordinator's horizon, its \
+            choice("workload", WORKLOADS, "which requests clients send"),
+            number("retries", 0, 2, "how many times a coordinator may retry a request"),
+            number("timeouts", 0, 2, "how many attempts may time out at their coordinator"),
+            number("crashes", 0, 2, "how many times a leader may crash"),
+            number("deposals", 0, 2, "how many times a leader may be replaced without noticing"),
+            switch(
+                "horizons",
+                "whether participants discard their records of attempts before a coordinator's horizon, its \
                         oldest open attempt",
-            },
+            ),
         ]
     }
 

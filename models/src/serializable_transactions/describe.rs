@@ -4,39 +4,15 @@ use super::{
     Action, Attempt, AttemptId, Body, Branch, Budget, Coordinator, Guard, Message, Outcome, Phase, Request,
     SerializableTransactions, Shard, State, Step, Work, actions, picture, properties,
 };
-use proofmark_model_parts::Few;
+use proofmark_model_parts::{Few, kinds, off_if};
 use proofmark_vocabulary::{Describe, Fault, Message as Arrow, Picture, Scene, Temporal, Value as Shown};
 use std::fmt;
 
 impl Describe for SerializableTransactions {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        KINDS
-    }
-
-    fn action_kind(&self, Action(_, step): &Action) -> usize {
-        match step {
-            Step::Execute(_) => 0,
-            Step::Recall(_) => 1,
-            Step::TakeOver => 2,
-            Step::Begin(..) => 3,
-            Step::Prepare(..) => 4,
-            Step::Refuse(_) => 5,
-            Step::Count(..) => 6,
-            Step::Retry(..) => 7,
-            Step::Conclude(_) => 8,
-            Step::TimeOut(_) => 9,
-            Step::Decide(_) => 10,
-            Step::Confirm(_) => 11,
-            Step::Abandon(_) => 12,
-            Step::Finish(..) => 13,
-            Step::RaiseHorizon(_) => 14,
-            Step::Forget(_) => 15,
-            Step::Resolve(..) => 16,
-            Step::Resend(_) => 17,
-            Step::Tell(..) => 18,
-            Step::Inquire(_) => 19,
-            Step::Crash => 20,
-        }
+    kinds! {
+        Step in 1:
+        Execute, Recall, TakeOver, Begin, Prepare, Refuse, Count, Retry, Conclude, TimeOut, Decide, Confirm, Abandon,
+        Finish, RaiseHorizon, Forget, Resolve, Resend, Tell, Inquire, Crash,
     }
 
     fn action_in_words(&self, Action(i, step): &Action) -> String {
@@ -99,17 +75,16 @@ impl Describe for SerializableTransactions {
         let Budget { retries, timeouts, crashes, deposals } = self.budget;
         let writes_elsewhere = |of: &Request| !of.success.union(of.failure).without(of.coordinator.into()).is_empty();
         let decides = has(|request| request.writes() && !request.is_local());
-        let features: [(bool, &[&str]); 8] = [
-            (has(|request| request.is_local()), &["Execute"]),
-            (has(|request| !request.writes() && !request.is_local()), &["Confirm"]),
-            (decides || timeouts > 0, &["Decide"]),
-            (has(writes_elsewhere), &["Forget", "Tell"]),
-            (timeouts > 0, &["TimeOut"]),
-            (timeouts > 0 || deposals > 0 || retries > 0 && decides, &["Abandon"]),
-            (self.horizons, &["RaiseHorizon"]),
-            (crashes > 0, &["Crash"]),
-        ];
-        features.into_iter().filter(|(is_on, _)| !is_on).flat_map(|(_, kinds)| kinds).copied().collect()
+        off_if(&[
+            (!has(|request| request.is_local()), &["Execute"]),
+            (!has(|request| !request.writes() && !request.is_local()), &["Confirm"]),
+            (!decides && timeouts == 0, &["Decide"]),
+            (!has(writes_elsewhere), &["Forget", "Tell"]),
+            (timeouts == 0, &["TimeOut"]),
+            (timeouts == 0 && deposals == 0 && (retries == 0 || !decides), &["Abandon"]),
+            (!self.horizons, &["RaiseHorizon"]),
+            (crashes == 0, &["Crash"]),
+        ])
     }
 
     fn guards(&self) -> &'static [&'static str] {
@@ -273,27 +248,3 @@ impl fmt::Display for Branch {
         f.write_str(if *self == Self::Success { "success" } else { "failure" })
     }
 }
-
-const KINDS: &[&str] = &[
-    "Execute",
-    "Recall",
-    "TakeOver",
-    "Begin",
-    "Prepare",
-    "Refuse",
-    "Count",
-    "Retry",
-    "Conclude",
-    "TimeOut",
-    "Decide",
-    "Confirm",
-    "Abandon",
-    "Finish",
-    "RaiseHorizon",
-    "Forget",
-    "Resolve",
-    "Resend",
-    "Tell",
-    "Inquire",
-    "Crash",
-];

@@ -3,7 +3,8 @@
 use super::bounds;
 use super::mutants::{Bug, MUTANTS};
 use super::{ARCS, KEYS, NODES, ROUTERS, Sharding, VIEWS, WRITES};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number, switch};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for Sharding {
     type Bug = Bug;
@@ -16,11 +17,6 @@ impl Catalogued for Sharding {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most: usize, about| Constant {
-            name,
-            domain: Domain::Integer(least, i64::try_from(most).unwrap_or(i64::MAX)),
-            about,
-        };
         vec![
             number("nodes", 2, NODES, "how many nodes there are"),
             number("arcs", 1, ARCS, "how many arcs there are"),
@@ -29,17 +25,13 @@ impl Catalogued for Sharding {
             number("routers", 1, ROUTERS, "how many routers there are"),
             number("writes", 0, WRITES, "how many writes clients make"),
             number("crashes", 0, 3, "how many crashes there may be"),
-            Constant {
-                name: "disk",
-                domain: Domain::Choice(&["synchronous", "asynchronous"]),
-                about: "whether writes and received copies are durable at once, or only after a sync",
-            },
+            choice(
+                "disk",
+                &["synchronous", "asynchronous"],
+                "whether writes and received copies are durable at once, or only after a sync",
+            ),
             number("reads", 0, 2, "how many snapshot reads of all keys may begin"),
-            Constant {
-                name: "clean-up",
-                domain: Domain::Boolean,
-                about: "whether nodes delete the data of arcs that they have handed off",
-            },
+            switch("clean-up", "whether nodes delete the data of arcs that they have handed off"),
         ]
     }
 

@@ -2,7 +2,7 @@
 
 use super::refinement::ServesKeys;
 use super::{ARCS, Action, Guard, NODES, Phase, Role, Sharding, State, picture, scene};
-use proofmark_model_parts::{Few, drawn, guarded};
+use proofmark_model_parts::{Few, drawn, guarded, kinds};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal, Value};
 
 pub(super) const ONE_NODE_SERVES: &str = "at most one node serves a key";
@@ -452,12 +452,10 @@ impl Sharding {
 }
 
 impl Describe for Sharding {
-    fn action_kinds(&self) -> &'static [&'static str] {
-        scene::KINDS
-    }
-
-    fn action_kind(&self, action: &Action) -> usize {
-        scene::kind(action)
+    kinds! {
+        Action:
+        Publish, Learn, Send, Serve, Advance, Copy, Receive, Count, Freeze, Switch, Install, Finish, Abort, GiveUp,
+        CleanUp, Sync, Crash, Restart, BeginRead, ReadArc, AbandonRead,
     }
 
     fn action_in_words(&self, action: &Action) -> String {

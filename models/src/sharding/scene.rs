@@ -5,58 +5,8 @@ use super::properties::{
     RECEIVER_STOPS_WAITING, ROUTERS_LEARN_VIEW, WRITES_ACKNOWLEDGED, WRITES_NEVER_LOST, is_kept, one_serves,
 };
 use super::{ARCS, Action, NODES, Sharding, State, VIEWS};
-use proofmark_model_parts::each;
+use proofmark_model_parts::{each, off_if};
 use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
-
-pub(super) const KINDS: &[&str] = &[
-    "Publish",
-    "Learn",
-    "Send",
-    "Serve",
-    "Advance",
-    "Copy",
-    "Receive",
-    "Count",
-    "Freeze",
-    "Switch",
-    "Install",
-    "Finish",
-    "Abort",
-    "GiveUp",
-    "CleanUp",
-    "Sync",
-    "Crash",
-    "Restart",
-    "BeginRead",
-    "ReadArc",
-    "AbandonRead",
-];
-
-pub(super) const fn kind(action: &Action) -> usize {
-    match action {
-        Action::Publish(..) => 0,
-        Action::Learn(..) => 1,
-        Action::Send(..) => 2,
-        Action::Serve(..) => 3,
-        Action::Advance(..) => 4,
-        Action::Copy(..) => 5,
-        Action::Receive(..) => 6,
-        Action::Count(..) => 7,
-        Action::Freeze(..) => 8,
-        Action::Switch(..) => 9,
-        Action::Install(..) => 10,
-        Action::Finish(..) => 11,
-        Action::Abort(..) => 12,
-        Action::GiveUp(..) => 13,
-        Action::CleanUp(..) => 14,
-        Action::Sync(_) => 15,
-        Action::Crash(_) => 16,
-        Action::Restart(_) => 17,
-        Action::BeginRead(_) => 18,
-        Action::ReadArc(_) => 19,
-        Action::AbandonRead => 20,
-    }
-}
 
 pub(super) fn words(m: &Sharding, action: Action) -> String {
     match action {
@@ -95,15 +45,14 @@ pub(super) fn words(m: &Sharding, action: Action) -> String {
 }
 
 pub(super) fn switched_off(m: &Sharding) -> Vec<&'static str> {
-    let off = [
-        (2..4, m.writes == 0),
-        (12..14, m.views < 3),
-        (14..15, !m.clean_up),
-        (15..16, m.synchronous),
-        (16..18, m.crashes == 0),
-        (18..21, m.reads == 0),
-    ];
-    off.into_iter().filter(|(_, off)| *off).flat_map(|(kinds, _)| KINDS[kinds].iter().copied()).collect()
+    off_if(&[
+        (m.writes == 0, &["Send", "Serve"]),
+        (m.views < 3, &["Abort", "GiveUp"]),
+        (!m.clean_up, &["CleanUp"]),
+        (m.synchronous, &["Sync"]),
+        (m.crashes == 0, &["Crash", "Restart"]),
+        (m.reads == 0, &["BeginRead", "ReadArc", "AbandonRead"]),
+    ])
 }
 
 /// Returns the processes: the configuration service, one for all routers and their clients, and then the nodes.

@@ -3,8 +3,9 @@
 use super::Transactions;
 use super::bounds;
 use super::mutants::{Bug, MUTANTS};
+use proofmark_model_parts::declare::{number, switch};
 use proofmark_model_problems::replicated_log::MOST_VALUES;
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for Transactions {
     type Bug = Bug;
@@ -17,8 +18,6 @@ impl Catalogued for Transactions {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
-        let switch = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
             number("transactions", 1, 3, "how many transactions clients begin"),
             number("participants", 1, 3, "how many participants there are, each with one key"),

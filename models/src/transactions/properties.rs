@@ -2,7 +2,7 @@
 
 use super::refinement::{CommitsTransaction, LogIsReplicated, REFINES};
 use super::{Action, Entry, Guard, Kind, Phase, Report, State, Transactions, has, node_of, picture, scene};
-use proofmark_model_parts::{drawn, guarded, worded};
+use proofmark_model_parts::{drawn, guarded, kinds, worded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 pub(super) const CRASHED_TAKES_NO_STEPS: &str = "a crashed node takes no steps";
@@ -389,6 +389,12 @@ pub(super) fn cannot_expect_commit(m: &Transactions, s: &State) -> bool {
 }
 
 impl Describe for Transactions {
+    kinds! {
+        Action:
+        Begin, Commit, AbortOnNo, TimeOut, Tell, Answer, End, TakeOver, Prepare, Refuse, Inquire, ReceiveCommit,
+        ReceiveAbort, BeginOnePhase, CommitAlone, VoteReadOnly, Suspect, Crash, Restart,
+    }
+
     worded!();
     drawn!();
     guarded!();

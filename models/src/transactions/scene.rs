@@ -8,7 +8,7 @@ use super::properties::{
     voted_yes,
 };
 use super::{Action, Entry, Kind, MOST, Phase, Report, State, Transactions, node_of};
-use proofmark_model_parts::each;
+use proofmark_model_parts::{each, off_if};
 use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
 
 /// Returns the names of the processes: the participants, the replicas of the coordinator, and the application. Messages
@@ -157,55 +157,13 @@ pub(super) fn clauses(m: &Transactions, claim: &str, s: &State) -> Vec<Clause> {
     }
 }
 
-pub(super) const KINDS: &[&str] = &[
-    "Begin",
-    "Commit",
-    "AbortOnNo",
-    "TimeOut",
-    "Tell",
-    "Answer",
-    "End",
-    "TakeOver",
-    "Prepare",
-    "Refuse",
-    "Inquire",
-    "ReceiveCommit",
-    "ReceiveAbort",
-    "BeginOnePhase",
-    "CommitAlone",
-    "VoteReadOnly",
-    "Suspect",
-    "Crash",
-    "Restart",
-];
-
-pub(super) const fn kind(action: &Action) -> usize {
-    match action {
-        Action::Begin(..) => 0,
-        Action::Commit(..) => 1,
-        Action::AbortOnNo(..) => 2,
-        Action::TimeOut(..) => 3,
-        Action::Tell(..) => 4,
-        Action::Answer(..) => 5,
-        Action::End(..) => 6,
-        Action::TakeOver(_) => 7,
-        Action::Prepare(..) => 8,
-        Action::Refuse(..) => 9,
-        Action::Inquire(..) => 10,
-        Action::ReceiveCommit(..) => 11,
-        Action::ReceiveAbort(..) => 12,
-        Action::BeginOnePhase(..) => 13,
-        Action::CommitAlone(..) => 14,
-        Action::VoteReadOnly(..) => 15,
-        Action::Suspect(_) => 16,
-        Action::Crash(_) => 17,
-        Action::Restart(_) => 18,
-    }
-}
-
 pub(super) fn switched_off(m: &Transactions) -> Vec<&'static str> {
-    let off = [(13..15, !m.one_phase), (15..16, !m.read_only), (16..17, m.suspicions == 0), (17..19, m.crashes == 0)];
-    off.into_iter().filter(|(_, off)| *off).flat_map(|(kinds, _)| KINDS[kinds].to_vec()).collect()
+    off_if(&[
+        (!m.one_phase, &["BeginOnePhase", "CommitAlone"]),
+        (!m.read_only, &["VoteReadOnly"]),
+        (m.suspicions == 0, &["Suspect"]),
+        (m.crashes == 0, &["Crash", "Restart"]),
+    ])
 }
 
 fn node(node: usize) -> String {

@@ -4,7 +4,8 @@ use super::properties::{
     AGREEMENT, ANNOUNCED_COMMIT_IS_DURABLE, COMMIT_VALIDITY, NO_ABORT_IF_COMMIT_POSSIBLE, NO_ID_USED_TWICE, TERMINATION,
 };
 use super::{Guard, TwoPhaseResources};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{number, switch};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,12 +128,10 @@ impl Catalogued for TwoPhaseResources {
     ];
 
     fn constants() -> Vec<Constant> {
-        let constant = |name, most, about| Constant { name, domain: Domain::Integer(1, most), about };
-        let switch = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
-            constant("resources", 4, "how many resources there are"),
-            constant("transactions", 4, "how many transactions there may be"),
-            constant("crashes", 3, "how many times the coordinator may crash"),
+            number("resources", 1, 4, "how many resources there are"),
+            number("transactions", 1, 4, "how many transactions there may be"),
+            number("crashes", 1, 3, "how many times the coordinator may crash"),
             switch("forget", "whether the coordinator may drop commits from its history, and doubt it"),
             switch("reappear", "whether a finished transaction may be prepared again at a resource"),
             switch("wrong_server", "whether another server may acknowledge the commits of a resource"),

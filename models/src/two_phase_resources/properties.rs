@@ -1,8 +1,8 @@
 //! The properties. Each invariant is stated for one resource.
 
-use super::{Action, Kind, Message, Phase, State, TwoPhaseResources, scene};
+use super::{Action, Kind, Message, Phase, State, TwoPhaseResources};
 use proofmark_model_parts::each;
-use proofmark_vocabulary::{Clause, Fairness, Property, Temporal};
+use proofmark_vocabulary::{Clause, Describe, Fairness, Property, Temporal};
 
 pub(super) fn of_states() -> Vec<Property<TwoPhaseResources>> {
     vec![
@@ -17,12 +17,14 @@ pub(super) fn of_states() -> Vec<Property<TwoPhaseResources>> {
     ]
 }
 
-pub(super) fn of_behaviours() -> Vec<Temporal<TwoPhaseResources>> {
+pub(super) fn of_behaviours(m: &TwoPhaseResources) -> Vec<Temporal<TwoPhaseResources>> {
     // Each of these can change the state only finitely often, so one class serves all transactions and resources.
     let fair_kinds =
         ["Abort", "Sync", "Resolve", "Recommit", "Acknowledge", "CommitPrepared", "RollbackPrepared", "List"];
-    let fairness =
-        fair_kinds.map(|kind| Fairness::weak(kind, move |action: &Action| scene::KINDS[scene::kind(*action)] == kind));
+    let fairness = fair_kinds.map(|kind| {
+        let m = m.clone();
+        Fairness::weak(kind, move |action| m.action_kinds()[m.action_kind(action)] == kind)
+    });
     vec![
         Temporal::step("AC2 stability", stability),
         Temporal::eventually_always(TERMINATION, |m, s| all(m, s, is_finished), fairness.into()),

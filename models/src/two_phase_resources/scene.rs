@@ -6,59 +6,6 @@ use proofmark_vocabulary::{BitSet, Fault, Message as Arrow, Scene, Value};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The kinds of action, in the order of [`kind`].
-pub(super) const KINDS: &[&str] = &[
-    "Begin",
-    "Count",
-    "Commit",
-    "Abort",
-    "Sync",
-    "Checkpoint",
-    "Resend",
-    "Resolve",
-    "Acknowledge",
-    "Restart",
-    "Prepare",
-    "Refuse",
-    "CommitPrepared",
-    "RollbackPrepared",
-    "List",
-    "Recommit",
-    "Forget",
-    "Doubt",
-    "Reappear",
-    "AnswerForAnother",
-    "BackUp",
-    "Restore",
-];
-
-pub(super) const fn kind(action: Action) -> usize {
-    match action {
-        Action::Begin(_) => 0,
-        Action::Count(..) => 1,
-        Action::Commit(_) => 2,
-        Action::Abort(_) => 3,
-        Action::Sync => 4,
-        Action::Checkpoint => 5,
-        Action::Resend(_) => 6,
-        Action::Resolve(..) => 7,
-        Action::Acknowledge(..) => 8,
-        Action::Restart => 9,
-        Action::Prepare(..) => 10,
-        Action::Refuse(..) => 11,
-        Action::CommitPrepared(..) => 12,
-        Action::RollbackPrepared(..) => 13,
-        Action::List(_) => 14,
-        Action::Recommit(..) => 15,
-        Action::Forget(_) => 16,
-        Action::Doubt => 17,
-        Action::Reappear(..) => 18,
-        Action::AnswerForAnother(..) => 19,
-        Action::BackUp => 20,
-        Action::Restore => 21,
-    }
-}
-
 pub(super) fn words(action: Action) -> String {
     match action {
         Action::Begin(asked) => {

@@ -1,7 +1,8 @@
 //! Two-phase commit's bugs and mutants, and its bounds.
 
 use super::{ANNOUNCES_DECISION, CRASHED_TAKES_NO_STEPS, FORGETS_SAFELY, Guard, TwoPhase};
-use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Domain, Mutant};
+use proofmark_model_parts::declare::{number, switch};
+use proofmark_vocabulary::{Bound, BoundRow, Catalogued, Constant, ConstantError, Constants, Counts, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,11 +131,9 @@ impl Catalogued for TwoPhase {
     ];
 
     fn constants() -> Vec<Constant> {
-        let crashes = "whether nodes crash and restart, and the coordinator forgets what has ended";
-        let participants = "how many participants there are";
         vec![
-            Constant { name: "participants", domain: Domain::Integer(1, 16), about: participants },
-            Constant { name: "crashes", domain: Domain::Boolean, about: crashes },
+            number("participants", 1, 16, "how many participants there are"),
+            switch("crashes", "whether nodes crash and restart, and the coordinator forgets what has ended"),
         ]
     }
 

@@ -32,7 +32,7 @@ mod scene;
 
 pub use catalogue::Bug;
 
-use proofmark_model_parts::{Map, drawn, guarded, guards, worded};
+use proofmark_model_parts::{Map, drawn, guarded, guards, kinds, worded};
 use proofmark_model_problems::transaction_commit::{self, Phase, TransactionCommit};
 use proofmark_row::ModelEntry;
 use proofmark_vocabulary::{BitSet, Describe, Fairness, Model, Picture, Property, Refinement, Temporal};
@@ -416,6 +416,23 @@ impl TwoPhase {
 }
 
 impl Describe for TwoPhase {
+    kinds! {
+        Action:
+        TMRcvPrepared = Action::TmRcvPrepared(_),
+        TMCommit = Action::TmCommit,
+        TMAbort = Action::TmAbort,
+        RMPrepare = Action::RmPrepare(_),
+        RMChooseToAbort = Action::RmChooseToAbort(_),
+        RMRcvCommitMsg = Action::RmRcvCommitMsg(_),
+        RMRcvAbortMsg = Action::RmRcvAbortMsg(_),
+        TMEnd = Action::TmEnd,
+        TMAnswer = Action::TmAnswer,
+        TMCrash = Action::Crash(COORDINATOR),
+        TMRestart = Action::Restart(COORDINATOR),
+        RMCrash = Action::Crash(_),
+        RMRestart = Action::Restart(_),
+    }
+
     worded!();
     guarded!();
     drawn!();

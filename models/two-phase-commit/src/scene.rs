@@ -4,25 +4,8 @@ use super::{
     ABORT, ANNOUNCES_DECISION, Action, COMMIT, COORDINATOR, Decision, FORGETS_SAFELY, MOST, Phase, State, TwoPhase,
     acknowledgement, announced_abort_is_decided, announced_commit_is_decided, has_given_up,
 };
-use proofmark_model_parts::each;
+use proofmark_model_parts::{each, off_if};
 use proofmark_vocabulary::{BitSet, Clause, Fault, Message, Scene, Value};
-
-/// The kinds of action, named as in the specification.
-pub(super) const KINDS: &[&str] = &[
-    "TMRcvPrepared",
-    "TMCommit",
-    "TMAbort",
-    "RMPrepare",
-    "RMChooseToAbort",
-    "RMRcvCommitMsg",
-    "RMRcvAbortMsg",
-    "TMEnd",
-    "TMAnswer",
-    "TMCrash",
-    "TMRestart",
-    "RMCrash",
-    "RMRestart",
-];
 
 /// Returns the names of the processes: the coordinator, then the participants.
 pub(super) fn processes(m: &TwoPhase) -> Vec<String> {
@@ -118,26 +101,7 @@ pub(super) fn clauses(m: &TwoPhase, claim: &str, s: &State) -> Vec<Clause> {
 
 /// Returns the kinds of action that the constants switch off.
 pub(super) fn switched_off(m: &TwoPhase) -> Vec<&'static str> {
-    if m.crashes { Vec::new() } else { KINDS[7..].to_vec() }
-}
-
-/// Returns the index of the action's kind in `KINDS`.
-pub(super) const fn kind(action: &Action) -> usize {
-    match action {
-        Action::TmRcvPrepared(_) => 0,
-        Action::TmCommit => 1,
-        Action::TmAbort => 2,
-        Action::RmPrepare(_) => 3,
-        Action::RmChooseToAbort(_) => 4,
-        Action::RmRcvCommitMsg(_) => 5,
-        Action::RmRcvAbortMsg(_) => 6,
-        Action::TmEnd => 7,
-        Action::TmAnswer => 8,
-        Action::Crash(COORDINATOR) => 9,
-        Action::Restart(COORDINATOR) => 10,
-        Action::Crash(_) => 11,
-        Action::Restart(_) => 12,
-    }
+    off_if(&[(!m.crashes, &["TMEnd", "TMAnswer", "TMCrash", "TMRestart", "RMCrash", "RMRestart"])])
 }
 
 /// Returns the action in words.

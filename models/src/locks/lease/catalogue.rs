@@ -2,7 +2,8 @@
 
 use super::mutants::{Bug, MUTANTS};
 use super::{Clock, Comeback, LeaseLock, MOST_CLIENTS, MOST_REQUESTS, Spent, Store, bounds};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number, switch};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 impl Catalogued for LeaseLock {
     type Bug = Bug;
@@ -15,35 +16,24 @@ impl Catalogued for LeaseLock {
     const MUTANTS: &'static [Mutant<Bug>] = MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, most, about| Constant { name, domain: Domain::Integer(0, most), about };
-        let count = |name, most: u8, about| Constant { name, domain: Domain::Integer(1, most.into()), about };
-        let feature = |name, about| Constant { name, domain: Domain::Boolean, about };
         vec![
-            count("clients", MOST_CLIENTS as u8, "how many clients there are"),
-            Constant {
-                name: "servers",
-                domain: Domain::Choice(&["1", "3", "5"]),
-                about: "how many servers there are; a majority of them grants the lock",
-            },
-            count("ttl", 4, "the time to live of a key, in ticks"),
-            number("drift", 1, "how many ticks a client's clock may lose during a lease"),
-            count("requests", MOST_REQUESTS as u8, "how many times in total clients may ask for the lock"),
-            feature("sequencer", "whether grants have sequencers, and the resource rejects stale ones"),
-            feature("watchdog", "whether a holder's watchdog renews its lease"),
-            feature("reads", "whether clients also read the resource; otherwise they only write"),
-            feature("durable", "whether a server has its keys on disk"),
-            feature("late-restart", "whether a crashed server stays down for the duration of a lease"),
-            Constant {
-                name: "clock",
-                domain: Domain::Choice(&["monotonic", "wall"]),
-                about: "which clock expires a server's keys; the wall clock may jump",
-            },
-            number("pauses", 2, "how many times in total clients may be paused"),
-            number("crashes", 2, "how many times in total clients may crash"),
-            number("server-crashes", 2, "how many times in total servers may crash"),
-            number("jumps", 2, "how many times in total the servers' wall clocks may jump"),
-            number("duplicates", 2, "how many messages may be duplicated; operations only with `sequencer`"),
-            number("delays", 2, "how many operations on the resource the network may delay"),
+            number("clients", 1, MOST_CLIENTS, "how many clients there are"),
+            choice("servers", &["1", "3", "5"], "how many servers there are; a majority of them grants the lock"),
+            number("ttl", 1, 4, "the time to live of a key, in ticks"),
+            number("drift", 0, 1, "how many ticks a client's clock may lose during a lease"),
+            number("requests", 1, MOST_REQUESTS, "how many times in total clients may ask for the lock"),
+            switch("sequencer", "whether grants have sequencers, and the resource rejects stale ones"),
+            switch("watchdog", "whether a holder's watchdog renews its lease"),
+            switch("reads", "whether clients also read the resource; otherwise they only write"),
+            switch("durable", "whether a server has its keys on disk"),
+            switch("late-restart", "whether a crashed server stays down for the duration of a lease"),
+            choice("clock", &["monotonic", "wall"], "which clock expires a server's keys; the wall clock may jump"),
+            number("pauses", 0, 2, "how many times in total clients may be paused"),
+            number("crashes", 0, 2, "how many times in total clients may crash"),
+            number("server-crashes", 0, 2, "how many times in total servers may crash"),
+            number("jumps", 0, 2, "how many times in total the servers' wall clocks may jump"),
+            number("duplicates", 0, 2, "how many messages may be duplicated; operations only with `sequencer`"),
+            number("delays", 0, 2, "how many operations on the resource the network may delay"),
         ]
     }
 

@@ -3,7 +3,7 @@
 use super::refinement::HoldsAtTheResource;
 use super::{Action, By, Client, Key, LeaseLock, Operation, Phase, State, picture, scene};
 use crate::locks::lease::Guard;
-use proofmark_model_parts::{drawn, guarded, worded};
+use proofmark_model_parts::{drawn, guarded, kinds, worded};
 use proofmark_vocabulary::{Describe, Fairness, Picture, Property, Temporal};
 
 /// At most one client has a lease that is valid by its own clock, however many servers grant it.
@@ -345,6 +345,12 @@ impl LeaseLock {
 }
 
 impl Describe for LeaseLock {
+    kinds! {
+        Action:
+        Ask, Grant, GrantCopy, Acquire, GiveUp, Operate, Pause, Resume, Release, Delete, Renew, Extend, Extended,
+        Accept, AcceptCopy, Refuse, HoldUp, Crash, CrashServer, Restart, Jump, Tick,
+    }
+
     fn picture(&self, s: &State) -> Option<Picture> {
         Some(picture::of(self, s))
     }

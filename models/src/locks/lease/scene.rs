@@ -5,62 +5,10 @@ use super::properties::{
     EXPIRED_LEASE_IS_FREED, ONLY_HOLDERS_OPERATE, RELEASED_LOCK_IS_FREED, crashed, expired, released, to_delete,
 };
 use super::{Action, By, Client, FOREVER, Key, LeaseLock, Operation, Phase, Request, State};
-use proofmark_model_parts::{each, each_two};
+use proofmark_model_parts::{each, each_two, off_if};
 use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
 use std::collections::BTreeMap;
 use std::fmt;
-
-pub(super) const KINDS: &[&str] = &[
-    "Ask",
-    "Grant",
-    "GrantCopy",
-    "Acquire",
-    "GiveUp",
-    "Operate",
-    "Pause",
-    "Resume",
-    "Release",
-    "Delete",
-    "Renew",
-    "Extend",
-    "Extended",
-    "Accept",
-    "AcceptCopy",
-    "Refuse",
-    "HoldUp",
-    "Crash",
-    "CrashServer",
-    "Restart",
-    "Jump",
-    "Tick",
-];
-
-pub(super) const fn kind(action: &Action) -> usize {
-    match action {
-        Action::Ask(..) => 0,
-        Action::Grant(..) => 1,
-        Action::GrantCopy(..) => 2,
-        Action::Acquire(_) => 3,
-        Action::GiveUp(_) => 4,
-        Action::Operate(..) => 5,
-        Action::Pause(..) => 6,
-        Action::Resume(_) => 7,
-        Action::Release(_) => 8,
-        Action::Delete(..) => 9,
-        Action::Renew(..) => 10,
-        Action::Extend(..) => 11,
-        Action::Extended(_) => 12,
-        Action::Accept(_) => 13,
-        Action::AcceptCopy(_) => 14,
-        Action::Refuse(_) => 15,
-        Action::HoldUp(_) => 16,
-        Action::Crash(_) => 17,
-        Action::CrashServer(_) => 18,
-        Action::Restart(_) => 19,
-        Action::Jump(_) => 20,
-        Action::Tick => 21,
-    }
-}
 
 impl Operation {
     const fn name(self) -> &'static str {
@@ -117,22 +65,18 @@ pub(super) fn words(action: &Action) -> String {
 
 pub(super) fn switched_off(m: &LeaseLock) -> Vec<&'static str> {
     let b = &m.budget;
-    let off = [
-        ("GrantCopy", b.duplicates == 0),
-        ("Pause", b.pauses == 0),
-        ("Resume", b.pauses == 0),
-        ("Renew", !m.watchdog),
-        ("Extend", !m.renews()),
-        ("Extended", !m.renews()),
-        ("AcceptCopy", b.duplicates == 0 || !m.sequencer),
-        ("Refuse", !m.sequencer),
-        ("HoldUp", b.delays == 0),
-        ("Crash", b.crashes == 0),
-        ("CrashServer", b.server_crashes == 0),
-        ("Restart", b.server_crashes == 0),
-        ("Jump", b.jumps == 0 && m.max_jumps() == 0),
-    ];
-    off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+    off_if(&[
+        (b.duplicates == 0, &["GrantCopy"]),
+        (b.pauses == 0, &["Pause", "Resume"]),
+        (!m.watchdog, &["Renew"]),
+        (!m.renews(), &["Extend", "Extended"]),
+        (b.duplicates == 0 || !m.sequencer, &["AcceptCopy"]),
+        (!m.sequencer, &["Refuse"]),
+        (b.delays == 0, &["HoldUp"]),
+        (b.crashes == 0, &["Crash"]),
+        (b.server_crashes == 0, &["CrashServer", "Restart"]),
+        (b.jumps == 0 && m.max_jumps() == 0, &["Jump"]),
+    ])
 }
 
 /// Returns the names of the clients, the servers, the resource and the clock.

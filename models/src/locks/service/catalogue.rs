@@ -1,7 +1,8 @@
 //! Bugs and constants of the lock service.
 
 use super::{Guard, LockService, Resource, bounds, mutants};
-use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Domain, Mutant};
+use proofmark_model_parts::declare::{choice, number, refuse, switch};
+use proofmark_vocabulary::{Bound, Catalogued, Constant, ConstantError, Constants, Mutant};
 
 /// Bugs that can be planted in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,9 +91,6 @@ impl Catalogued for LockService {
     const MUTANTS: &'static [Mutant<Bug>] = mutants::MUTANTS;
 
     fn constants() -> Vec<Constant> {
-        let number = |name, least, most, about| Constant { name, domain: Domain::Integer(least, most), about };
-        let truth = |name, about| Constant { name, domain: Domain::Boolean, about };
-        let choice = |name, words, about| Constant { name, domain: Domain::Choice(words), about };
         vec![
             number("clients", 1, 3, "how many clients there are"),
             number(
@@ -103,8 +101,8 @@ impl Catalogued for LockService {
             ),
             number("lease", 0, 2, "the session lease, in ticks; with 0, a session lasts until its client crashes"),
             number("drift", 0, 1, "how many ticks a client's clock may lose during a lease"),
-            truth("opening", "whether clients open their sessions; otherwise the sessions exist from the start"),
-            truth("shared", "whether clients may also ask for shared mode"),
+            switch("opening", "whether clients open their sessions; otherwise the sessions exist from the start"),
+            switch("shared", "whether clients may also ask for shared mode"),
             choice(
                 "queue",
                 &["server", "watch"],
@@ -120,14 +118,17 @@ impl Catalogued for LockService {
                 &["bounded", "unbounded"],
                 "whether a request to the resource is lost at its second tick, or may take any time",
             ),
-            truth("lock-delay", "whether a lock stays unavailable for at least a tick after its holder's session ends"),
-            truth("duplicates", "whether every request that was ever sent to the master may arrive again"),
+            switch(
+                "lock-delay",
+                "whether a lock stays unavailable for at least a tick after its holder's session ends",
+            ),
+            switch("duplicates", "whether every request that was ever sent to the master may arrive again"),
             number("losses", 0, 2, "how many requests to the master and grants may be lost"),
             number("crashes", 0, 2, "how many clients may crash"),
             number("failovers", 0, 2, "how many failovers of the master there may be"),
-            truth("endless-failovers", "whether the number of failovers is unlimited"),
-            truth("checkpoints", "whether a new master continues leases from checkpoints, instead of restarting them"),
-            truth("stalled", "whether the previous master keeps running after a failover, and masters have leases"),
+            switch("endless-failovers", "whether the number of failovers is unlimited"),
+            switch("checkpoints", "whether a new master continues leases from checkpoints, instead of restarting them"),
+            switch("stalled", "whether the previous master keeps running after a failover, and masters have leases"),
             number(
                 "commands",
                 0,
@@ -182,7 +183,7 @@ impl LockService {
     /// Rejects constants that contradict each other.
     fn validate(&self) -> Result<(), ConstantError> {
         let needs_time = self.lock_delay || self.bounded || self.opening || self.drift > 0 || self.stalled;
-        let conflicts = [
+        refuse(&[
             (
                 self.lease == 0 && needs_time,
                 "`lock-delay`, `opening`, `stalled`, `drift` and bounded `requests` need a `lease` of at least 1, \
@@ -215,11 +216,6 @@ impl LockService {
             (self.stalled && !self.fails_over(), "`stalled` needs `failovers` of at least 1, or `endless-failovers`"),
             (self.bounded && self.resource == Resource::None, "bounded `requests` need a `resource`"),
             (self.crashes >= self.clients, "`crashes` must be less than `clients`, so that one client keeps running"),
-        ];
-
-        match conflicts.iter().find(|(applies, _)| *applies) {
-            Some((_, message)) => Err(ConstantError::new(*message)),
-            None => Ok(()),
-        }
+        ])
     }
 }

@@ -4,7 +4,7 @@ use super::refinement::{ExcludesMutually, MastersCommit};
 use super::{
     Action, Call, Guard, LockService, Phase, Resource, Session, State, Watch, Wire, answers, liveness, picture, scene,
 };
-use proofmark_model_parts::{drawn, guarded, worded};
+use proofmark_model_parts::{drawn, guarded, kinds, worded};
 use proofmark_model_problems::mutual_exclusion::Mode;
 use proofmark_vocabulary::{Describe, Picture, Property, Temporal};
 
@@ -261,6 +261,13 @@ fn no_barging(m: &LockService, before: &State, _: &Action, after: &State) -> boo
 }
 
 impl Describe for LockService {
+    kinds! {
+        Action:
+        KeepAlive, OpenSession, Answer, Renew, LearnEnd, GiveUp, Request, Cancel, Release, Resend, Receive,
+        AcquireAgain, ReleaseAgain, LoseRequest, LoseGrant, LearnGrant, Look, Sleep, Notify, LearnRelease, Expire,
+        EndDelay, Operate, Accept, Reject, Tick, Failover, Crash, RenewMaster, Checkpoint,
+    }
+
     worded!();
     guarded!();
     drawn!();

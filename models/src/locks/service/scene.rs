@@ -7,109 +7,29 @@ use super::properties::{
     is_lease_within_masters, same_generation,
 };
 use super::{Action, Call, LockService, Master, Resource, Session, State, Watch, Wire, attempt_of};
-use proofmark_model_parts::{Map, each, each_two};
+use proofmark_model_parts::{Map, each, each_two, off_if};
 use proofmark_model_problems::mutual_exclusion::Mode;
 use proofmark_vocabulary::{Clause, Fault, Message, Scene, Value};
 
-/// The kinds of action.
-pub(super) const KINDS: &[&str] = &[
-    "KeepAlive",
-    "OpenSession",
-    "Answer",
-    "Renew",
-    "LearnEnd",
-    "GiveUp",
-    "Request",
-    "Cancel",
-    "Release",
-    "Resend",
-    "Receive",
-    "AcquireAgain",
-    "ReleaseAgain",
-    "LoseRequest",
-    "LoseGrant",
-    "LearnGrant",
-    "Look",
-    "Sleep",
-    "Notify",
-    "LearnRelease",
-    "Expire",
-    "EndDelay",
-    "Operate",
-    "Accept",
-    "Reject",
-    "Tick",
-    "Failover",
-    "Crash",
-    "RenewMaster",
-    "Checkpoint",
-];
-
-/// Returns the index of an action's kind.
-pub(super) fn kind(action: &Action) -> usize {
-    match action {
-        Action::KeepAlive(_) => 0,
-        Action::OpenSession(_) => 1,
-        Action::Answer(..) => 2,
-        Action::Renew(_) => 3,
-        Action::LearnEnd(_) => 4,
-        Action::GiveUp(_) => 5,
-        Action::Request(..) => 6,
-        Action::Cancel(_) => 7,
-        Action::Release(_) => 8,
-        Action::Resend(_) => 9,
-        Action::Receive(_) => 10,
-        Action::AcquireAgain(..) => 11,
-        Action::ReleaseAgain(..) => 12,
-        Action::LoseRequest(_) => 13,
-        Action::LoseGrant(_) => 14,
-        Action::LearnGrant(_) => 15,
-        Action::Look(_) => 16,
-        Action::Sleep(_) => 17,
-        Action::Notify(_) => 18,
-        Action::LearnRelease(_) => 19,
-        Action::Expire(..) => 20,
-        Action::EndDelay => 21,
-        Action::Operate(_) => 22,
-        Action::Accept(_) => 23,
-        Action::Reject(_) => 24,
-        Action::Tick => 25,
-        Action::Failover => 26,
-        Action::Crash(_) => 27,
-        Action::RenewMaster => 28,
-        Action::Checkpoint(_) => 29,
-    }
-}
-
 /// Returns the kinds of action that the constants disable.
 pub(super) fn switched_off(m: &LockService) -> Vec<&'static str> {
-    let off = [
-        ("KeepAlive", m.lease == 0),
-        ("OpenSession", !m.opening),
-        ("Answer", m.lease == 0),
-        ("Renew", m.lease == 0),
-        ("LearnEnd", m.lease == 0),
-        ("GiveUp", m.lease == 0),
-        ("Expire", m.lease == 0 && m.crashes == 0),
-        ("Tick", m.lease == 0),
-        ("AcquireAgain", !m.duplicates),
-        ("ReleaseAgain", !m.duplicates),
-        ("LoseRequest", m.losses == 0),
-        ("LoseGrant", m.losses == 0 || m.watch),
-        ("LearnGrant", m.watch),
-        ("Look", !m.watch),
-        ("Sleep", !m.watch),
-        ("Notify", !m.watch),
-        ("EndDelay", !m.lock_delay),
-        ("Operate", m.resource == Resource::None),
-        ("Accept", m.resource == Resource::None),
-        ("Reject", m.resource != Resource::Sequencers),
-        ("RenewMaster", !m.stalled),
-        ("Failover", !m.fails_over()),
-        ("Checkpoint", !m.checkpoints),
-        ("Crash", m.crashes == 0),
-    ];
-    off.into_iter().filter(|(_, off)| *off).map(|(kind, _)| kind).collect()
+    off_if(&[
+        (m.lease == 0, &["KeepAlive", "Answer", "Renew", "LearnEnd", "GiveUp", "Tick"]),
+        (!m.opening, &["OpenSession"]),
+        (m.lease == 0 && m.crashes == 0, &["Expire"]),
+        (!m.duplicates, &["AcquireAgain", "ReleaseAgain"]),
+        (m.losses == 0, &["LoseRequest"]),
+        (m.losses == 0 || m.watch, &["LoseGrant"]),
+        (m.watch, &["LearnGrant"]),
+        (!m.watch, &["Look", "Sleep", "Notify"]),
+        (!m.lock_delay, &["EndDelay"]),
+        (m.resource == Resource::None, &["Operate", "Accept"]),
+        (m.resource != Resource::Sequencers, &["Reject"]),
+        (!m.stalled, &["RenewMaster"]),
+        (!m.fails_over(), &["Failover"]),
+        (!m.checkpoints, &["Checkpoint"]),
+        (m.crashes == 0, &["Crash"]),
+    ])
 }
 
 /// An action as a sentence.
