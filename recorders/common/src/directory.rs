@@ -5,13 +5,14 @@
 //! contents durable, and the sync of a directory the names in it.
 
 use crate::sim::Schedule;
+use proofmark_base::lock;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
 
 /// Reports that a file or a directory has just been synced. Call it after each sync of your storage, on any thread.
@@ -270,10 +271,6 @@ fn inode(metadata: &Metadata) -> u64 {
         unix => std::os::unix::fs::MetadataExt::ino(metadata),
         _ => unreachable!("no sync is tracked here, so {metadata:?} needs no inode"),
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The directories of all running simulations, by their paths.

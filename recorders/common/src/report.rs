@@ -92,9 +92,8 @@ mod tests {
         assert_eq!(Finding::of_run(start, None, true, "1 s").unwrap().evidence, "vacuous");
         assert_eq!(Finding::of_run(start, Some("it ends"), true, "1 s").unwrap().evidence, "panic");
 
-        let directory = std::env::temp_dir().join(format!("proofmark-report-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
-        let file = directory.join("raft.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("raft.jsonl");
         let trace = &format!("{start}{}\n", r#"{"node":"a","state":{"role":"candidate","current_term":1}}"#);
         let refusal = report(trace, None, &Accepted::default(), &file).unwrap();
         assert!(refusal.ends_with(r#"`.accept(["assumption:syncs", "assumption:digests"])`."#), "{refusal}");
@@ -108,8 +107,7 @@ mod tests {
 
         let message = report_of(false).unwrap();
         assert!(message.starts_with("liveness: no command") && message.contains("node a: Start"), "{message}");
-        let page = fs::read_to_string(directory.join("raft.jsonl.html")).unwrap();
+        let page = fs::read_to_string(directory.path().join("raft.jsonl.html")).unwrap();
         assert!(page.contains("\"verdict\":\"diverges\"") && page.contains("no command is answered"));
-        fs::remove_dir_all(directory).unwrap();
     }
 }

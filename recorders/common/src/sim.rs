@@ -9,9 +9,12 @@ mod plans;
 mod schedule;
 
 pub use crate::directory::{Directory, ignoring_syncs};
+pub use crate::seeds::assert_named;
 pub use campaign::{Campaign, Outcome, requested_seeds};
 pub use gaps::{Coverage, KINDS};
 pub use plans::{LEADER_REMOVAL, Timing};
+pub use proofmark_base::lock;
+pub use proofmark_base::panic_text::message_of;
 pub use proofmark_scenario::{Plan, Rng};
 pub use schedule::{Purpose, Schedule, Transit};
 

@@ -1,6 +1,7 @@
 //! The place that events are written to.
 
 use crate::report::report;
+use proofmark_base::lock;
 use proofmark_conform::external_trace::{FileError, Input, Traces};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::outcome::Conformance;
@@ -9,7 +10,7 @@ use serde::Serialize;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 /// A trace: lines of JSON, in memory or in a file. Its clones write to the same place.
 ///
@@ -147,7 +148,7 @@ impl Trace {
 
     fn sink(&self) -> MutexGuard<'_, Sink> {
         // A line is written completely or not at all, whoever panics.
-        self.sink.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.sink)
     }
 }
 
@@ -202,16 +203,14 @@ mod tests {
         let trace = Trace::in_memory();
         trace.write(&json!({"node": "a", "action": "Start", "state": {"voters": ["a", "b", "c"]}}));
         trace.write(&json!({"node": "a", "state": {"role": "leader", "current_term": 1}}));
-        let directory = std::env::temp_dir().join(format!("proofmark-trace-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
-        let file = directory.join("raft.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("raft.jsonl");
         let failed = catch_unwind(AssertUnwindSafe(|| trace.assert_valid(&file))).unwrap_err();
         let message = failed.downcast::<String>().unwrap();
         assert!(message.contains("role = leader") && message.contains("raft.jsonl.html"), "{message}");
         assert!(fs::read_to_string(&file).unwrap().contains("\"role\":\"leader\""));
-        let page = fs::read_to_string(directory.join("raft.jsonl.html")).unwrap();
+        let page = fs::read_to_string(directory.path().join("raft.jsonl.html")).unwrap();
         assert!(page.contains("\"verdict\":\"diverges\""));
-        fs::remove_dir_all(directory).unwrap();
     }
 
     #[test]

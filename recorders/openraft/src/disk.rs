@@ -1,6 +1,7 @@
 //! A disk that loses what was not synced.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use proofmark_raft_runs::sim::lock;
+use std::sync::{Arc, Mutex};
 
 /// The contents of a disk.
 pub trait Files: Clone + Default {
@@ -40,7 +41,7 @@ impl<F: Files> Disk<F> {
 
     /// Writes and syncs.
     pub(crate) fn write(&self, write: F::Write) {
-        let contents = &mut *self.contents();
+        let contents = &mut *lock(&self.0);
         if contents.add(write) {
             contents.sync();
         }
@@ -49,10 +50,10 @@ impl<F: Files> Disk<F> {
     /// Writes. Returns what syncs later, unless the disk has crashed by then.
     #[cfg(feature = "v0_10")]
     pub(crate) fn write_late(&self, write: F::Write) -> impl FnOnce() + use<F> {
-        let contents = &mut *self.contents();
+        let contents = &mut *lock(&self.0);
         let (syncs, crashes, disk) = (contents.add(write), contents.crashes, self.clone());
         move || {
-            let contents = &mut *disk.contents();
+            let contents = &mut *lock(&disk.0);
             if syncs && contents.crashes == crashes {
                 contents.sync();
             }
@@ -62,23 +63,19 @@ impl<F: Files> Disk<F> {
     /// Returns how often the disk has crashed.
     #[cfg(feature = "v0_10")]
     pub(crate) fn crashes(&self) -> u64 {
-        self.contents().crashes
+        lock(&self.0).crashes
     }
 
     pub(crate) fn read<R>(&self, read: impl FnOnce(&F) -> R) -> R {
-        read(&self.contents().now)
+        read(&lock(&self.0).now)
     }
 
     /// Loses what was not synced.
     pub(crate) fn crash(&self) {
-        let contents = &mut *self.contents();
+        let contents = &mut *lock(&self.0);
         contents.unsynced.clear();
         contents.now = contents.synced.clone();
         contents.crashes += 1;
-    }
-
-    fn contents(&self) -> MutexGuard<'_, Contents<F>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,10 @@
 //! Network faults: those that the user sets, and those of the plan of a simulation.
 
-use proofmark_raft_runs::sim::{Plan, Purpose, Schedule};
+use proofmark_raft_runs::sim::{Plan, Purpose, Schedule, lock};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Network faults between recorded nodes. Its clones are the same network.
@@ -68,26 +68,26 @@ impl Faults {
 
     /// Changes the rates.
     pub fn set(&self, rates: Rates) {
-        self.state().rates = rates;
+        lock(&self.0).rates = rates;
     }
 
     /// Cuts the way from one node to another.
     pub fn cut(&self, from: impl Display, to: impl Display) {
-        self.state().cut.insert((from.to_string(), to.to_string()));
+        lock(&self.0).cut.insert((from.to_string(), to.to_string()));
     }
 
     /// Lets all messages through again.
     pub fn heal(&self) {
-        self.state().cut.clear();
+        lock(&self.0).cut.clear();
     }
 
     /// Returns the numbers of faults so far.
     pub fn counts(&self) -> Counts {
-        self.state().counts
+        lock(&self.0).counts
     }
 
     pub(crate) fn draw(&self, from: &Value, to: &Value) -> Fate {
-        let State { schedule, rates, cut, counts } = &mut *self.state();
+        let State { schedule, rates, cut, counts } = &mut *lock(&self.0);
         let [request, answer] = [[from, to], [to, from]].map(|nodes| {
             // Only a simulation has faults in its plan, and its IDs are numbers.
             let ids = nodes.map(|node| node.as_u64().unwrap_or(0));
@@ -112,9 +112,5 @@ impl Faults {
             is_duplicated: request.is_duplicated,
             delays: [request.delay_ms, answer.delay_ms].map(Duration::from_millis),
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -7,9 +7,10 @@ use crate::faults::Faults;
 use crate::message::Message;
 use known::Known;
 use proofmark_raft_runs::Trace;
+use proofmark_raft_runs::sim::lock;
 use serde_json::{Value, json};
 use std::fmt::Display;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 /// Records a node of openraft, from its start to its crash. Make a new one when the node restarts.
 ///
@@ -268,7 +269,7 @@ impl Recorder {
 
     fn known(&self) -> MutexGuard<'_, Known> {
         // Nobody panics while it is locked.
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.shared)
     }
 
     /// Notes what is on the disk, unless the node has started already.

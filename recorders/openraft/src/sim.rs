@@ -6,20 +6,19 @@ mod log_range;
 mod process;
 mod run;
 
-pub(crate) use host::{Host, Hosted, Hosts};
+pub(crate) use host::{Digested, Host, Hosted, Hosts};
 pub(crate) use process::Method;
 pub(crate) use run::Times;
 pub use run::{Counts, Run, StoreRun};
 
 use crate::recorder::Recorder;
 use cluster::Cluster;
-use process::lock;
+
 use proofmark_conform::sim::SimRng;
-use proofmark_raft_runs::sim::{Campaign, LEADER_REMOVAL, Outcome, Plan, Schedule, Timing};
+use proofmark_raft_runs::sim::{Campaign, LEADER_REMOVAL, Outcome, Plan, Schedule, Timing, lock};
 use proofmark_raft_runs::{Finding, Trace};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

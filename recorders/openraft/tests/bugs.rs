@@ -3,6 +3,7 @@
 use openraft_0_9::StoredMembership;
 use proofmark_openraft::v0_9::sample::{Answer, Flaws, Sample, Write};
 use proofmark_openraft::{Registers, Simulation, wrong_answer};
+use proofmark_raft_runs::sim::assert_named;
 
 /// A bug as users write it: its name, how to plant it, and the evidence that must name it.
 type Bug = (&'static str, fn() -> Flaws, &'static str);
@@ -100,16 +101,9 @@ const SEEDS: u64 = 100;
 #[test]
 fn each_bug_is_named_by_its_evidence() {
     for (bug, flaws, expected) in BUGS {
-        let mut others = Vec::new();
-        let found = (0..SEEDS).find(|&seed| {
+        assert_named(&bug, expected, SEEDS, &|seed| {
             let run = Simulation::new().run(Sample::with(flaws()), seed);
-            let finding = run.finding().or_else(|| wrong_answer(Registers::default(), &run.history));
-            let evidence = finding.map(|finding| finding.evidence);
-            let is_expected = evidence.as_deref() == Some(expected);
-            others.extend(evidence.filter(|_| !is_expected));
-            is_expected
+            run.finding().or_else(|| wrong_answer(Registers::default(), &run.history))
         });
-        println!("{bug}: {expected} with seed {found:?}, before it {others:?}");
-        assert!(found.is_some(), "{bug}: does not show as {expected}, but as {others:?}");
     }
 }

@@ -4,6 +4,7 @@ use proofmark_openraft::Simulation;
 use proofmark_openraft::disk::Change;
 use proofmark_openraft::v0_10::openraft::Config;
 use proofmark_openraft::v0_10::sample::{Contents, Sample, Write};
+use proofmark_raft_runs::sim::assert_named;
 
 /// The name of a bug, how it changes what is written, and the evidence that must name it.
 const BUGS: [(&str, Change<Contents>, &str); 3] = [
@@ -22,12 +23,7 @@ fn forgets_members(write: &mut Write) -> bool {
 #[test]
 fn each_bug_is_named_by_its_evidence() {
     for (bug, change, expected) in BUGS {
-        let evidence =
-            |seed| Simulation::new().run_0_10(Sample::with(change), seed).finding().map(|found| found.evidence);
-        let found: Vec<_> = (0..100).map(evidence).take_while(|found| found.as_deref() != Some(expected)).collect();
-        let others: Vec<_> = found.iter().flatten().collect();
-        println!("{bug}: {expected} with seed {}, before it {others:?}", found.len());
-        assert!(found.len() < 100, "{bug}: does not show as {expected}, but as {found:?}");
+        assert_named(&bug, expected, 100, &|seed| Simulation::new().run_0_10(Sample::with(change), seed).finding());
     }
 }
 
@@ -46,6 +42,6 @@ fn a_store_that_syncs_late_raises_no_alarm() {
 fn each_bug_of_a_store_is_named_by_its_evidence() {
     for (bug, change, expected) in BUGS {
         let finding = |seed| Simulation::new().run_store_0_10(Sample::with(change), &Config::default(), seed).finding;
-        assert!((0..100).filter_map(finding).any(|found| found.evidence == expected), "{bug}");
+        assert_named(&bug, expected, 100, &finding);
     }
 }

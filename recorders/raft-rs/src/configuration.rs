@@ -19,11 +19,7 @@ pub(crate) fn voters(state: &ConfState) -> Value {
 
 /// Returns the voters that an entry makes of the present ones, if it is a change that can be applied to them.
 pub(crate) fn after(present: &ProgressTracker, entry: &Entry) -> Option<Value> {
-    let change = match entry.get_entry_type() {
-        EntryType::EntryNormal => return None,
-        EntryType::EntryConfChange => ConfChange::parse_from_bytes(&entry.data).ok()?.into_v2(),
-        EntryType::EntryConfChangeV2 => ConfChangeV2::parse_from_bytes(&entry.data).ok()?,
-    };
+    let change = change_in(entry)?;
     let mut changer = Changer::new(present);
     let next = if change.leave_joint() {
         changer.leave_joint()
@@ -33,4 +29,13 @@ pub(crate) fn after(present: &ProgressTracker, entry: &Entry) -> Option<Value> {
         changer.simple(&change.changes)
     };
     next.ok().map(|(next, _)| voters(&next.to_conf_state()))
+}
+
+/// Returns the change of members that an entry has, if any.
+pub(crate) fn change_in(entry: &Entry) -> Option<ConfChangeV2> {
+    match entry.get_entry_type() {
+        EntryType::EntryNormal => None,
+        EntryType::EntryConfChange => ConfChange::parse_from_bytes(&entry.data).ok().map(ConfChangeI::into_v2),
+        EntryType::EntryConfChangeV2 => ConfChangeV2::parse_from_bytes(&entry.data).ok(),
+    }
 }

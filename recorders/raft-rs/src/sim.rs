@@ -15,7 +15,7 @@ pub(crate) use crash_points::CrashPoints;
 use crate::parts::{Machine, System};
 use crate::store::{Store, StoreContext, StoreResult};
 use cluster::Cluster;
-use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing};
+use proofmark_raft_runs::sim::{Campaign, Outcome, Plan, Schedule, Timing, message_of};
 use proofmark_raft_runs::{Registers, Trace};
 use raft::Config;
 use std::hash::Hash;
@@ -275,11 +275,7 @@ impl Simulation {
         }));
         let (settled, panic) = match ended {
             Ok(settled) => (settled, None),
-            Err(panic) => {
-                let text = panic.downcast_ref::<String>().cloned();
-                let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
-                (None, Some(text.unwrap_or_default()))
-            }
+            Err(panic) => (None, Some(message_of(&*panic).to_owned())),
         };
         let (history, counts) = cluster.end();
         Run { trace: trace.text(), history, panic, settled, counts }

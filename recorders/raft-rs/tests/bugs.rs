@@ -2,6 +2,7 @@
 
 use crate::flawed::{Bug, Flawed};
 use proofmark_raft_rs::Simulation;
+use proofmark_raft_runs::sim::assert_named;
 
 /// The evidence for each bug, written down before it was run for the first time.
 ///
@@ -34,15 +35,6 @@ const SEEDS: u64 = 200;
 #[test]
 fn each_bug_is_named_by_its_evidence() {
     for (bug, expected) in EXPECTED {
-        let mut others = Vec::new();
-        let found = (0..SEEDS).find(|&seed| {
-            let finding = Simulation::new().run(&Flawed(bug), seed).finding();
-            let evidence = finding.map(|finding| finding.evidence);
-            let is_expected = evidence.as_deref() == Some(expected);
-            others.extend(evidence.filter(|_| !is_expected));
-            is_expected
-        });
-        println!("{bug:?}: {expected} with seed {found:?}, before it {others:?}");
-        assert!(found.is_some(), "{bug:?} does not show as {expected}, but as {others:?}");
+        assert_named(&bug, expected, SEEDS, &|seed| Simulation::new().run(&Flawed(bug), seed).finding());
     }
 }

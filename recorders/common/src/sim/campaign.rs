@@ -7,14 +7,14 @@ use crate::report::report;
 use proofmark_base::gaps::{Accepted, Gap};
 use proofmark_base::limits::processors;
 use proofmark_base::parallel::find_first;
-use proofmark_base::variables;
+use proofmark_base::{lock, variables};
 use proofmark_scenario::run::ReportText;
 use proofmark_scenario::saved::{self, Requested};
 use proofmark_scenario::{Plan, Rng};
 use std::fs;
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The runs of a test. It is `Copy`, since the simulations that contain it are.
@@ -155,14 +155,14 @@ impl Campaign {
                     let plan = plan.map_err(|error| format!("cannot replay {}: {error}", path.display()))?;
                     // Beside other parts, the plan may be that of another test.
                     if search.is_vacuous(&plan, 0)? && parts.len() == 1 {
-                        search.tally().vacuous_pins.insert(plan.seed);
+                        lock(&search.tally).vacuous_pins.insert(plan.seed);
                     }
                 }
                 Requested::Seed(seed) => search.report(search.run_seed(*seed))?,
                 Requested::Seeds(seeds) => gaps = search.run_pins_and_seeds(*seeds)?,
             }
         }
-        gaps.extend(search.tally().gaps_of_runs());
+        gaps.extend(lock(&search.tally).gaps_of_runs());
 
         let checked = search.accepted.check(&gaps);
         for line in checked.map_err(|refusal| format!("{}: {}", refusal.verdict.name(), refusal.text))? {
@@ -185,7 +185,7 @@ impl Search<'_> {
         }
         for pin in pinned {
             if self.is_vacuous(pin, pin_seeds)? {
-                self.tally().vacuous_pins.insert(pin.seed);
+                lock(&self.tally).vacuous_pins.insert(pin.seed);
             }
         }
         self.report(find_first(processors(), seeds, |seed| self.run_seed(seed)))?;
@@ -196,7 +196,7 @@ impl Search<'_> {
         // A few seeds can miss a fault by chance.
         let faults = drawn_names().chain(self.campaign.removes_leaders.then_some(LEADER_REMOVAL));
         let faults: Vec<_> = faults.filter(|name| self.campaign.includes(name)).collect();
-        let gaps = || self.tally().gaps_of_search(seeds, &faults);
+        let gaps = || lock(&self.tally).gaps_of_search(seeds, &faults);
         for seed in seeds..seeds + FURTHER_SEEDS {
             if self.accepted.check(&gaps()).is_ok() {
                 break;
@@ -215,7 +215,7 @@ impl Search<'_> {
         let run = |plan: &Plan| {
             let outcome = (self.simulator)(plan);
             has_interrupted.fetch_or(outcome.coverage.effects.contains(CRASH_IN_CALL), Relaxed);
-            self.tally().add_plan(&outcome.coverage);
+            lock(&self.tally).add_plan(&outcome.coverage);
             Failure::of(plan, outcome)
         };
         if let Some(failure) = run(plan) {
@@ -232,7 +232,7 @@ impl Search<'_> {
     fn run_seed(&self, seed: u64) -> Option<Failure> {
         let plan = self.campaign.plan(seed, self.timing);
         let outcome = (self.simulator)(&plan);
-        self.tally().add_seed(&outcome.coverage);
+        lock(&self.tally).add_seed(&outcome.coverage);
         Failure::of(&plan, outcome)
     }
 
@@ -247,10 +247,6 @@ impl Search<'_> {
         }
         let command = saved::command(&format!("PROOFMARK_SEED={}", failure.plan.seed));
         Err(format!("{}\nseed:   {command}", failure.save(self.file, shrunk_from)))
-    }
-
-    fn tally(&self) -> MutexGuard<'_, Tally> {
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -422,9 +418,8 @@ mod tests {
         let mut campaign = Campaign::DEFAULT;
         campaign.pin(&plan_of(3, TIMING).to_json());
         let simulator = |plan: &Plan| outcome((plan.seed >= 151).then_some("rare"));
-        let directory = std::env::temp_dir().join(format!("proofmark-pin-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
-        let trace = directory.join("raft.jsonl");
+        let directory = tempfile::tempdir().unwrap();
+        let trace = directory.path().join("raft.jsonl");
 
         let report = campaign.run(&[Requested::Seeds(0)], TIMING, &trace, &simulator).unwrap_err();
         assert!(report.contains("the pinned plan of seed 3, with the seed 151 and a delay of "), "{report}");
@@ -433,7 +428,6 @@ mod tests {
         let (file, _) = rest.split_once('\'').unwrap();
         let replayed = campaign.run(&[Requested::Plan(file.into())], TIMING, &trace, &simulator).unwrap_err();
         assert!(report.starts_with(&replayed), "{replayed}");
-        fs::remove_dir_all(directory).unwrap();
     }
 
     #[test]

@@ -5,11 +5,12 @@
 use super::NODES;
 use super::gaps::Coverage;
 use super::plans::{CRASH, CRASH_IN_CALL, LEADER, LEADER_REMOVAL, host, name_of};
+use proofmark_base::lock;
 use proofmark_conform::sim::SimRng;
 use proofmark_scenario::{FaultKind, Plan, Rng};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// A running plan. Its clones share their state, also with a store's own threads.
 ///
@@ -108,7 +109,7 @@ impl Schedule {
 
     /// Begins the next step, which starts where the previous one ended. A fault holds in each step that it overlaps.
     pub fn begin_step(&self, step_ms: Range<u64>, leader: Option<u64>) {
-        let state = &mut *self.state();
+        let state = &mut *lock(&self.0);
         state.now_ms = Some(step_ms.start);
         state.step_seed = Rng::of(state.plan.seed, &[step_ms.start]).next_u64();
         state.decisions.clear();
@@ -136,7 +137,7 @@ impl Schedule {
 
     /// Ends the phase with faults, in which clients got so many answers.
     pub fn end_faults(&self, answered: u64) {
-        let mut state = self.state();
+        let mut state = lock(&self.0);
         state.coverage.has_answered = answered > 0;
         state.now_ms = None;
         state.active.clear();
@@ -144,27 +145,27 @@ impl Schedule {
 
     /// Returns whether the run is in the phase with faults.
     pub fn is_faulty(&self) -> bool {
-        self.state().now_ms.is_some()
+        lock(&self.0).now_ms.is_some()
     }
 
     /// Returns the number of partitions that have started.
     pub fn partitions(&self) -> u64 {
-        self.state().partitions
+        lock(&self.0).partitions
     }
 
     /// Returns the parts of the test that the run has reached so far.
     pub fn coverage(&self) -> Coverage {
-        self.state().coverage.clone()
+        lock(&self.0).coverage.clone()
     }
 
     /// Adds to the coverage something that only the caller can see.
     pub fn note(&self, add: impl FnOnce(&mut Coverage)) {
-        add(&mut self.state().coverage);
+        add(&mut lock(&self.0).coverage);
     }
 
     /// Returns the random numbers of the next decision with this purpose that concerns these nodes.
     pub fn rng(&self, purpose: Purpose, nodes: &[u64]) -> Rng {
-        self.state().rng(purpose, nodes)
+        lock(&self.0).rng(purpose, nodes)
     }
 
     /// Like [`rng`](Self::rng), with the type of generator that users' systems take.
@@ -174,12 +175,12 @@ impl Schedule {
 
     /// Returns whether a crash keeps a node down.
     pub fn is_down(&self, node: u64) -> bool {
-        self.state().of_node(FaultKind::Crash, node).next().is_some()
+        lock(&self.0).of_node(FaultKind::Crash, node).next().is_some()
     }
 
     /// Draws the faults of a message.
     pub fn transit(&self, from: u64, to: u64) -> Transit {
-        let state = &mut *self.state();
+        let state = &mut *lock(&self.0);
         let mut rng = state.rng(Purpose::Transit, &[from, to]);
         let [loses, duplicates, delays] = [(); 3].map(|()| rng.one_in(ONE_IN));
         let mut transit = Transit::default();
@@ -200,7 +201,7 @@ impl Schedule {
 
     /// Draws the time by which a slow disk delays a call or a sync of a node.
     pub fn disk_delay_ms(&self, node: u64) -> u64 {
-        let mut state = self.state();
+        let mut state = lock(&self.0);
         let longest = state.of_node(FaultKind::SlowDisk, node).map(|fault| (fault.amount_ms, fault.name)).max();
         let Some((longest, name)) = longest else { return 0 };
         let mut rng = state.rng(Purpose::DiskDelay, &[node]);
@@ -213,13 +214,13 @@ impl Schedule {
 
     /// Returns whether the plan lets this leader remove itself from the members now.
     pub fn may_remove_itself(&self, leader: u64) -> bool {
-        self.state().has_command(LEADER_REMOVAL, leader)
+        lock(&self.0).has_command(LEADER_REMOVAL, leader)
     }
 
     /// Draws whether a node crashes at a point inside a call of its storage, which it does at `per_mille` of a thousand
     /// such points while the plan allows it. The node is then [down](Self::is_down) for a while.
     pub fn crashes_in_call(&self, node: u64, per_mille: u64) -> bool {
-        let mut state = self.state();
+        let mut state = lock(&self.0);
         if !state.has_command(CRASH_IN_CALL, node) {
             return false;
         }
@@ -232,10 +233,6 @@ impl Schedule {
         state.active.push(Active { kind: FaultKind::Crash, name: CRASH, end_ms, amount_ms: 0, hosts, peers });
         state.coverage.effects.insert(CRASH_IN_CALL);
         true
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,12 +1,11 @@
 //! The nodes, their clients and what happens to them.
 
-use super::process::lock;
 use super::run::{Counts, Run, Times};
 use super::{Driver, Hosts, Node, Peers, RANDOM, Settings, Simulation};
 use crate::faults::{Faults, Rates};
 use crate::recorder::Recorder;
 use proofmark_conform::history::History;
-use proofmark_raft_runs::sim::{LEADER_REMOVAL, NODES, Purpose, Schedule};
+use proofmark_raft_runs::sim::{LEADER_REMOVAL, NODES, Purpose, Schedule, lock};
 use proofmark_raft_runs::{Operation, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

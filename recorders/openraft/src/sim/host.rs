@@ -4,14 +4,14 @@
 //! [`Hosts::block_on`], which leaves the simulation's runtime to do it.
 
 use super::log_range::{Bounds, LogRange};
-use super::process::{Call, Failure, Method, Process, Shared, lock};
+use super::process::{Call, Failure, Method, Process, Shared};
 use super::run::{Counts, Times};
 use crate::recorder::Recorder;
 use proofmark_raft_runs::Finding;
-use proofmark_raft_runs::sim::{Directory, NODES, Purpose, Rng, Schedule, ignoring_syncs};
+use proofmark_raft_runs::sim::{Directory, NODES, Purpose, Rng, Schedule, ignoring_syncs, lock};
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::future::{Future, pending, poll_fn};
+use std::future::{pending, poll_fn};
 use std::path::PathBuf;
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -78,6 +78,18 @@ pub(crate) struct Hosted<T> {
     value: Arc<tokio::sync::Mutex<Option<T>>>,
     host: Host,
 }
+
+/// The state machine of a store, and its digest after the last call that may have changed it.
+pub(crate) struct Digested<T> {
+    pub(crate) inner: Hosted<T>,
+    pub(crate) digest: String,
+    compute_digest: Digester<T>,
+}
+
+/// A part of a store during one of its calls.
+type Part<T> = OwnedMappedMutexGuard<Option<T>, T>;
+
+type Digester<T> = Arc<dyn Fn(Part<T>) -> Pin<Box<dyn Future<Output = String> + Send>> + Send + Sync>;
 
 impl Hosts {
     pub(super) fn new(schedule: Schedule, times: Times) -> (Self, mpsc::UnboundedReceiver<Work>) {
@@ -350,7 +362,7 @@ impl<T: Send + 'static> Hosted<T> {
     pub(crate) async fn call<R: Send + 'static, F: Future<Output = R> + Send + 'static>(
         &self,
         method: Method,
-        call: impl FnOnce(OwnedMappedMutexGuard<Option<T>, T>, Host) -> F + Send + 'static,
+        call: impl FnOnce(Part<T>, Host) -> F + Send + 'static,
     ) -> R {
         let (value, host) = (Arc::clone(&self.value), self.host.clone());
         let call = async move {
@@ -358,6 +370,33 @@ impl<T: Send + 'static> Hosted<T> {
             call(OwnedMutexGuard::map(value, |value| value.as_mut().expect("no call runs after a crash")), host).await
         };
         self.host.call(method, call).await
+    }
+}
+
+impl<T: Send + 'static> Digested<T> {
+    pub(crate) fn new<S: Send + Sync + 'static, F: Future<Output = String> + Send + 'static>(
+        inner: Hosted<T>,
+        store: Arc<S>,
+        digest: fn(Arc<S>, Part<T>) -> F,
+    ) -> Self {
+        let compute_digest: Digester<T> = Arc::new(move |machine| Box::pin(digest(Arc::clone(&store), machine)));
+        Self { inner, digest: String::new(), compute_digest }
+    }
+
+    /// Calls a method, which hands the state machine back, and computes the digest within the same call.
+    pub(crate) async fn call<R: Send + 'static, F: Future<Output = (R, Part<T>)> + Send + 'static>(
+        &mut self,
+        method: Method,
+        call: impl FnOnce(Part<T>) -> F + Send + 'static,
+    ) -> R {
+        let compute_digest = Arc::clone(&self.compute_digest);
+        let call = self.inner.call(method, |machine, _| async move {
+            let (result, machine) = call(machine).await;
+            (result, compute_digest(machine).await)
+        });
+        let result;
+        (result, self.digest) = call.await;
+        result
     }
 }
 

@@ -5,12 +5,13 @@
 //! tokio, such as a sleep, a lock or a receive. The number of polls would not do: it depends on the speed of threads.
 //! Steps are counted with tokio's budget for cooperative scheduling, of which each such operation takes one unit.
 
-use std::any::Any;
-use std::future::{Future, poll_fn};
+use proofmark_raft_runs::sim::{lock, message_of};
+
+use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, mpsc};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
@@ -109,14 +110,14 @@ impl Process {
             drop_parts();
         }));
         runtime.shutdown_timeout(shared.limit);
-        dropped.map_err(|panic| Failure::of_panic(&*panic))
+        dropped.map_err(|panic| Failure::Panic(message_of(&*panic).to_owned()))
     }
 
     fn run(&mut self, call: Call, steps: Option<u64>) -> Result<bool, Failure> {
         let Self { suspended, runtime, shared } = self;
         let ran =
             catch_unwind(AssertUnwindSafe(|| runtime.block_on(shared.bounded(shared.drive(call, steps, suspended)))));
-        ran.map_err(|panic| Failure::of_panic(&*panic))?.ok_or(Failure::Hang(shared.limit))
+        ran.map_err(|panic| Failure::Panic(message_of(&*panic).to_owned()))?.ok_or(Failure::Hang(shared.limit))
     }
 }
 
@@ -147,13 +148,6 @@ impl Method {
             Self::ReadSnapshot => "`get_current_snapshot`",
             Self::Read => "a call",
         }
-    }
-}
-
-impl Failure {
-    fn of_panic(panic: &(dyn Any + Send)) -> Self {
-        let text = panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref().copied());
-        Self::Panic(text.unwrap_or("no message").to_owned())
     }
 }
 
@@ -314,11 +308,6 @@ impl Wake for Signal {
         self.changed.notify_one();
         waiter.into_iter().for_each(Waker::wake);
     }
-}
-
-/// Locks a mutex whose contents a panic cannot leave half changed.
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The name of the threads of `spawn_blocking`.

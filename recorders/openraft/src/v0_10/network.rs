@@ -20,7 +20,6 @@ use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{OptionalSend, RaftTypeConfig};
 use serde_json::Value;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::time::Duration;
 

@@ -13,11 +13,12 @@ use crate::sim::Peers;
 use crate::{LogStore, StateMachine};
 use openraft::ReadPolicy;
 use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::lock;
 use proofmark_raft_runs::{Machine as _, REGISTERS, Registers};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 openraft::declare_raft_types!(
     /// The types of the sample: commands and answers are bytes.
@@ -57,7 +58,7 @@ impl Sample {
     }
 
     fn disk(&self, id: u64) -> Disk<Contents> {
-        let mut disks = self.disks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut disks = lock(&self.disks);
         disks.entry(id).or_insert_with(|| Disk::new(self.change)).clone()
     }
 }
@@ -96,12 +97,12 @@ impl System for Sample {
     fn open(&self, id: u64, recorder: &crate::Recorder) -> (Self::Log, Self::Machine) {
         let disk = self.disk(id);
         let machine = SampleMachine::open(&disk);
-        self.machines.lock().unwrap_or_else(PoisonError::into_inner).insert(id, machine.clone());
+        lock(&self.machines).insert(id, machine.clone());
         (recorder.log(SampleLog::open(&disk)), recorder.state_machine(machine, SampleMachine::digest))
     }
 
     fn crash(&self, id: u64) {
-        if let Some(disk) = self.disks.lock().unwrap_or_else(PoisonError::into_inner).get(&id) {
+        if let Some(disk) = lock(&self.disks).get(&id) {
             disk.crash();
         }
     }
@@ -124,7 +125,7 @@ impl System for Sample {
 
     async fn read(&self, id: u64, node: &NodeOf<Self>, query: Vec<u8>) -> Option<Vec<u8>> {
         // The node may have restarted when it answers.
-        let machine = self.machines.lock().unwrap_or_else(PoisonError::into_inner).get(&id)?.clone();
+        let machine = lock(&self.machines).get(&id)?.clone();
         node.ensure_linearizable(ReadPolicy::ReadIndex).await.ok()?;
         Some(machine.registers().read(&query))
     }

@@ -17,7 +17,6 @@ use proofmark_conform::sim::SimRng;
 use rand_0_10::SeedableRng;
 use rand_0_10::rngs::SmallRng;
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 

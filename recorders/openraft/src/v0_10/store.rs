@@ -5,9 +5,9 @@ mod router;
 
 use super::openraft;
 use super::sim::{SeededRuntime, Simulated};
-use crate::sim::{Driver, Hosts, Peers, Settings, Simulation, StoreRun, Times};
+use crate::sim::{Digested, Driver, Hosts, Peers, Settings, Simulation, StoreRun, Times};
 use crate::{Recorder, StateMachine};
-use hosted::Machine;
+
 use openraft::impls::ProgressResponder;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, OptionalSend, Raft, RaftTypeConfig, SnapshotPolicy};
@@ -15,7 +15,6 @@ use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::sim::Plan;
 use router::Router;
 use std::error::Error;
-use std::future::Future;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -121,8 +120,7 @@ impl<C: RaftTypeConfig> RaftTypeConfig for Seeded<C> {
     type ErrorSource = C::ErrorSource;
 }
 
-type TypesOf<S> = Seeded<<S as Store>::Types>;
-type NodeOf<S> = Raft<TypesOf<S>, StateMachine<Machine<S>>>;
+type NodeOf<S> = Raft<Seeded<<S as Store>::Types>, StateMachine<Digested<<S as Store>::Machine>>>;
 
 /// A store, driven by openraft 0.10.
 struct Driven<S> {

@@ -17,7 +17,6 @@ use openraft::raft::{
 use openraft::type_config::TypeConfigExt;
 use openraft::{OptionalSend, RaftTypeConfig, Snapshot, Vote};
 use serde_json::Value;
-use std::future::Future;
 use std::io;
 use std::marker::PhantomData;
 use std::time::Duration;

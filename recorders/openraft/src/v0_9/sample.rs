@@ -14,20 +14,19 @@ mod storage_v2;
 pub use disk::{Contents, Disk, Write};
 pub use machine::Machine;
 pub use network::{Answer, SampleConnection, SampleNetwork};
-#[cfg(not(feature = "storage-v2"))]
-pub use storage_v1::SampleStorage;
-#[cfg(feature = "storage-v2")]
-pub use storage_v2::{SampleLog, SampleMachine};
 
 use super::openraft;
 use super::sim::{SeededRuntime, System};
 use crate::sim::Peers;
-use openraft::Raft;
+use openraft::{Entry, OptionalSend, Raft, RaftLogReader, RaftSnapshotBuilder, Snapshot, StorageError};
 use proofmark_conform::sim::SimRng;
+use proofmark_raft_runs::sim::lock;
 use proofmark_raft_runs::{Machine as _, REGISTERS, Registers};
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::io::Cursor;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::ops::RangeBounds;
+use std::sync::{Arc, Mutex};
 
 openraft::declare_raft_types!(
     /// The types of the sample: commands and answers are bytes.
@@ -43,6 +42,13 @@ pub struct Sample {
     flaws: Arc<Flaws>,
     disks: Mutex<BTreeMap<u64, Disk>>,
     machines: Mutex<BTreeMap<u64, Machine>>,
+}
+
+/// The storage of a node. With the feature `storage-v2`, its clones are the log and the state machine.
+#[derive(Clone)]
+pub struct SampleStorage {
+    disk: Disk,
+    machine: Machine,
 }
 
 /// Changes of what the sample does, to plant bugs.
@@ -72,43 +78,38 @@ impl Sample {
     }
 
     /// Returns the disk of a node, and a new state machine with what the disk has.
-    fn parts(&self, id: u64) -> (Disk, Machine) {
-        let mut disks = self.disks.lock().unwrap_or_else(PoisonError::into_inner);
+    fn storage(&self, id: u64) -> SampleStorage {
+        let mut disks = lock(&self.disks);
         let disk = disks.entry(id).or_insert_with(|| Disk::new(self.flaws.write)).clone();
         let machine = Machine::open(id, &disk, Arc::clone(&self.flaws));
-        self.machines.lock().unwrap_or_else(PoisonError::into_inner).insert(id, machine.clone());
-        (disk, machine)
+        lock(&self.machines).insert(id, machine.clone());
+        SampleStorage { disk, machine }
     }
 }
 
 impl System for Sample {
     type Config = Types;
     #[cfg(feature = "storage-v2")]
-    type Log = crate::LogStore<SampleLog>;
+    type Log = crate::LogStore<SampleStorage>;
     #[cfg(feature = "storage-v2")]
-    type Machine = crate::StateMachine<SampleMachine>;
+    type Machine = crate::StateMachine<SampleStorage>;
     #[cfg(not(feature = "storage-v2"))]
     type Log = openraft::storage::Adaptor<Types, crate::Storage<SampleStorage>>;
     #[cfg(not(feature = "storage-v2"))]
     type Machine = openraft::storage::Adaptor<Types, crate::Storage<SampleStorage>>;
     type Network = SampleNetwork;
 
-    #[cfg(feature = "storage-v2")]
     fn open(&self, id: u64, recorder: &crate::Recorder) -> (Self::Log, Self::Machine) {
-        let (disk, machine) = self.parts(id);
-        let log = recorder.log(SampleLog { disk: disk.clone() });
-        (log, recorder.state_machine(SampleMachine { disk, machine }, |storage| storage.machine.digest()))
-    }
-
-    #[cfg(not(feature = "storage-v2"))]
-    fn open(&self, id: u64, recorder: &crate::Recorder) -> (Self::Log, Self::Machine) {
-        let (disk, machine) = self.parts(id);
-        let storage = recorder.storage(SampleStorage { disk, machine }, |storage| storage.machine.digest());
-        openraft::storage::Adaptor::new(storage)
+        let storage = self.storage(id);
+        let digest = |storage: &SampleStorage| storage.machine.digest();
+        cfg_select! {
+            feature = "storage-v2" => (recorder.log(storage.clone()), recorder.state_machine(storage, digest)),
+            _ => openraft::storage::Adaptor::new(recorder.storage(storage, digest)),
+        }
     }
 
     fn crash(&self, id: u64) {
-        if let Some(disk) = self.disks.lock().unwrap_or_else(PoisonError::into_inner).get(&id) {
+        if let Some(disk) = lock(&self.disks).get(&id) {
             disk.crash();
         }
     }
@@ -131,10 +132,25 @@ impl System for Sample {
 
     async fn read(&self, id: u64, node: &Raft<Types>, query: Vec<u8>) -> Option<Vec<u8>> {
         // The node may have restarted when it answers.
-        let machine = self.machines.lock().unwrap_or_else(PoisonError::into_inner).get(&id)?.clone();
+        let machine = lock(&self.machines).get(&id)?.clone();
         if !self.flaws.reads_at_once {
             node.ensure_linearizable().await.ok()?;
         }
         Some(machine.registers().read(&query))
+    }
+}
+
+impl RaftLogReader<Types> for SampleStorage {
+    async fn try_get_log_entries<B: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: B,
+    ) -> Result<Vec<Entry<Types>>, StorageError<u64>> {
+        Ok(self.disk.read(|files| files.entries(range)))
+    }
+}
+
+impl RaftSnapshotBuilder<Types> for SampleStorage {
+    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError<u64>> {
+        Ok(self.machine.snapshot(&self.disk))
     }
 }

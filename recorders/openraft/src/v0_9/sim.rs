@@ -12,7 +12,6 @@ use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, Raft, RaftNetworkFactory, RaftTypeConfig, ServerState, SnapshotPolicy};
 use proofmark_conform::sim::SimRng;
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 use std::sync::Arc;
 
 /// A system to simulate: the parts around openraft that its user writes, and what its clients ask.

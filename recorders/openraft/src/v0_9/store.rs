@@ -20,7 +20,6 @@ use proofmark_conform::sim::SimRng;
 use proofmark_raft_runs::sim::Plan;
 use router::Router;
 use std::error::Error;
-use std::future::Future;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! Crashes inside storage calls.
 
-use proofmark_raft_runs::sim::Schedule;
+use proofmark_raft_runs::sim::{Schedule, lock};
 use raft::Ready;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// The points inside the storage calls of one run at which a node may crash. Its clones share their state, also with a
 /// store's own threads. The simulation makes one storage call at a time, so the order of the draws depends only on the
@@ -40,27 +40,23 @@ impl CrashPoints {
 
     /// Makes a storage call of a node, whose end is a crash point too. Returns whether the node has crashed.
     pub(super) fn crashes_during(&self, node: u64, risk: Risk, call: impl FnOnce()) -> bool {
-        *self.call() = (risk != Risk::None).then_some(Call { node, risk, has_crashed: false });
+        *lock(&self.call) = (risk != Risk::None).then_some(Call { node, risk, has_crashed: false });
         call();
         let has_crashed = self.crashes_here();
-        *self.call() = None;
+        *lock(&self.call) = None;
         has_crashed
     }
 
     /// Draws whether the running call crashes at this point. Once it has, it stays crashed.
     pub(crate) fn crashes_here(&self) -> bool {
-        let Some(call) = &mut *self.call() else { return false };
+        let Some(call) = &mut *lock(&self.call) else { return false };
         call.has_crashed = call.has_crashed || self.schedule.crashes_in_call(call.node, call.risk.crashes_per_mille());
         call.has_crashed
     }
 
     /// Returns whether the running call has crashed.
     pub(crate) fn has_crashed(&self) -> bool {
-        self.call().as_ref().is_some_and(|call| call.has_crashed)
-    }
-
-    fn call(&self) -> MutexGuard<'_, Option<Call>> {
-        self.call.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.call).as_ref().is_some_and(|call| call.has_crashed)
     }
 }
 

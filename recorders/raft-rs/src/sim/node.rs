@@ -1,15 +1,15 @@
 //! A simulated node: it hands what is ready to its storage, its transport and its state machine.
 
 use super::crash_points::{CrashPoints, Risk};
+use crate::configuration::change_in;
 use crate::parts::{Disk, Envelope, Machine, System, Transport};
 use crate::recorder::Recorder;
 use crate::trace::NodeTrace;
 use proofmark_raft_runs::Trace;
 use proofmark_raft_runs::sim::Purpose;
-use protobuf::Message as _;
-use raft::eraftpb::{ConfChangeV2, ConfState, Entry, EntryType, Message, Snapshot};
+
+use raft::eraftpb::{ConfState, Entry, Message, Snapshot};
 use raft::{Config, ReadState, Ready, StateRole};
-use raft_proto::ConfChangeI;
 use slog::{Discard, Logger, o};
 use std::collections::VecDeque;
 
@@ -321,14 +321,7 @@ impl<S: System> Node<S> {
     fn apply(&mut self, entries: Vec<Entry>) {
         let id = self.config.id;
         for entry in entries {
-            let change = match entry.get_entry_type() {
-                EntryType::EntryNormal => None,
-                EntryType::EntryConfChange => {
-                    raft::eraftpb::ConfChange::parse_from_bytes(&entry.data).ok().map(ConfChangeI::into_v2)
-                }
-                EntryType::EntryConfChangeV2 => ConfChangeV2::parse_from_bytes(&entry.data).ok(),
-            };
-            if let Some(change) = change {
+            if let Some(change) = change_in(&entry) {
                 if let Some(Ok(members)) = self.advance(|recorder| recorder.apply_conf_change(&change)) {
                     (self.members, self.is_outdated) = (members, true);
                     self.done.changes += 1;

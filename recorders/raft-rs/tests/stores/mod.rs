@@ -5,6 +5,7 @@ pub(crate) mod table;
 
 use journal::{InFile, InMemory, Syncs, Threaded};
 use proofmark_raft_rs::{Simulation, StoreContext, StoreResult, on_all_processors};
+use proofmark_raft_runs::sim::assert_named;
 use raft::Config;
 use std::fs;
 use std::panic::catch_unwind;
@@ -115,19 +116,11 @@ fn an_invalid_configuration_is_refused() {
 
 #[test]
 fn each_bug_is_named_by_its_evidence() {
-    let named = on_all_processors(EXPECTED.len() as u64, |number| {
+    on_all_processors(EXPECTED.len() as u64, |number| {
         let (bug, expected) = EXPECTED[number as usize];
-        let mut others = Vec::new();
-        let found = (0..100).find(|&seed| {
-            let finding = Simulation::new().run_store(in_memory(Some(bug)), &Config::default(), seed).finding();
-            let is_expected = finding.as_ref().is_some_and(|finding| finding.evidence == expected);
-            others.extend(finding.filter(|_| !is_expected));
-            is_expected
-        });
-        println!("{bug:?}: {expected} with seed {found:?}, before it {others:?}");
-        (bug, found)
+        let run = |seed| Simulation::new().run_store(in_memory(Some(bug)), &Config::default(), seed).finding();
+        assert_named(&bug, expected, 100, &run);
     });
-    assert!(named.iter().all(|(_, seed)| seed.is_some()), "not every bug shows as expected: {named:?}");
 }
 
 #[test]

@@ -9,7 +9,6 @@ use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteR
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{BasicNode, OptionalSend};
 use std::error::Error;
-use std::future::Future;
 use tokio::time::timeout;
 
 /// The network of a node.

@@ -7,12 +7,13 @@ use futures_util::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
 use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, RaftSnapshotBuilder};
+use proofmark_raft_runs::sim::lock;
 use proofmark_raft_runs::{Machine as _, Registers};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
 use std::ops::RangeBounds;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 type Id = LogIdOf<Types>;
@@ -193,15 +194,11 @@ impl SampleMachine {
     }
 
     pub(super) fn registers(&self) -> Registers {
-        self.state().registers.clone()
+        lock(&self.state).registers.clone()
     }
 
     pub(super) fn digest(&self) -> String {
-        format!("{:016x}", self.state().registers.digest())
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        format!("{:016x}", lock(&self.state).registers.digest())
     }
 }
 
@@ -209,7 +206,7 @@ impl RaftSnapshotBuilder<Types> for SampleMachine {
     type SnapshotData = Vec<u8>;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<Types, Vec<u8>>, io::Error> {
-        let state = self.state();
+        let state = lock(&self.state);
         let snapshot = state.registers.snapshot();
         let meta = Meta { last_log_id: state.applied, last_membership: state.members.clone() };
         self.disk.write(Write::Snapshot(meta.clone(), snapshot.clone()));
@@ -222,7 +219,7 @@ impl RaftStateMachine<Types> for SampleMachine {
     type SnapshotBuilder = Self;
 
     async fn applied_state(&mut self) -> Result<(Option<Id>, StoredMembershipOf<Types>), io::Error> {
-        let state = self.state();
+        let state = lock(&self.state);
         Ok((state.applied, state.members.clone()))
     }
 
@@ -232,7 +229,7 @@ impl RaftStateMachine<Types> for SampleMachine {
     {
         while let Some(entry) = entries.next().await {
             let (entry, client) = entry?;
-            let answer = self.state().apply(entry);
+            let answer = lock(&self.state).apply(entry);
             if let Some(client) = client {
                 client.send(answer);
             }
@@ -245,7 +242,7 @@ impl RaftStateMachine<Types> for SampleMachine {
     }
 
     async fn install_snapshot(&mut self, meta: &Meta, snapshot: Vec<u8>) -> Result<(), io::Error> {
-        self.state().restore(meta, &snapshot);
+        lock(&self.state).restore(meta, &snapshot);
         self.disk.write(Write::Snapshot(meta.clone(), snapshot));
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! A log and a state machine whose calls run in the process of their store.
 
-use super::{Seeded, Store, TypesOf, openraft};
-use crate::sim::{Host, Hosted, Method};
+use super::{Seeded, Store, openraft};
+use crate::sim::{Digested, Host, Hosted, Method};
 use crate::{LogStore, StateMachine};
 use futures_util::{Stream, StreamExt, stream};
 use openraft::entry::RaftEntry;
@@ -14,23 +14,17 @@ use std::io;
 use std::ops::{Bound, RangeBounds, RangeInclusive};
 use std::sync::Arc;
 
-/// The state machine, and its digest after the last call that may have changed it.
-pub(crate) struct Machine<S: Store> {
-    inner: Hosted<S::Machine>,
-    store: Arc<S>,
-    digest: String,
-}
-
 /// Opens the storage of a node, and returns its recorded log and state machine.
 pub(super) async fn open<S: Store>(
     store: &Arc<S>,
     id: u64,
     host: &Host,
-) -> (LogStore<Hosted<S::Log>>, StateMachine<Machine<S>>) {
+) -> (LogStore<Hosted<S::Log>>, StateMachine<Digested<S::Machine>>) {
     let store = Arc::clone(store);
     let parts = host.open(move |host, directory| async move {
         let (log, machine) = store.open(id, &directory).await?;
-        Ok((host.adopt(log), Machine { inner: host.adopt(machine), store, digest: String::new() }))
+        let (log, machine) = (host.adopt(log), host.adopt(machine));
+        Ok((log, Digested::new(machine, store, |store, machine| async move { store.digest(&machine).await })))
     });
     let (log, machine) = parts.await;
     (host.recorder().log(log), host.recorder().state_machine(machine, |machine| machine.digest.clone()))
@@ -141,24 +135,17 @@ impl<C: RaftTypeConfig, B: RaftSnapshotBuilder<C>> RaftSnapshotBuilder<Seeded<C>
     }
 }
 
-impl<S: Store> RaftStateMachine<TypesOf<S>> for Machine<S> {
-    type SnapshotData = <S::Machine as RaftStateMachine<S::Types>>::SnapshotData;
-    type SnapshotBuilder = Hosted<<S::Machine as RaftStateMachine<S::Types>>::SnapshotBuilder>;
+impl<C: RaftTypeConfig, M: RaftStateMachine<C>> RaftStateMachine<Seeded<C>> for Digested<M> {
+    type SnapshotData = M::SnapshotData;
+    type SnapshotBuilder = Hosted<M::SnapshotBuilder>;
 
-    async fn applied_state(&mut self) -> io::Result<(Option<LogIdOf<S::Types>>, StoredMembershipOf<S::Types>)> {
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Read, |mut machine, _| async move {
-            let result = machine.applied_state().await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+    async fn applied_state(&mut self) -> io::Result<(Option<LogIdOf<C>>, StoredMembershipOf<C>)> {
+        self.call(Method::Read, |mut machine| async move { (machine.applied_state().await, machine) }).await
     }
 
     async fn apply<E>(&mut self, mut stream: E) -> io::Result<()>
     where
-        E: Stream<Item = io::Result<EntryResponder<TypesOf<S>>>> + Unpin + OptionalSend,
+        E: Stream<Item = io::Result<EntryResponder<Seeded<C>>>> + Unpin + OptionalSend,
     {
         let (mut entries, mut clients) = (Vec::new(), Vec::new());
         while let Some(next) = stream.next().await {
@@ -166,14 +153,9 @@ impl<S: Store> RaftStateMachine<TypesOf<S>> for Machine<S> {
             entries.push(Ok((entry, None)));
             clients.extend(client);
         }
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Apply, |mut machine, _| async move {
-            let result = machine.apply(stream::iter(entries)).await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result.inspect(|()| clients.into_iter().for_each(|client| client.send(())))
+        self.call(Method::Apply, |mut machine| async move { (machine.apply(stream::iter(entries)).await, machine) })
+            .await
+            .inspect(|()| clients.into_iter().for_each(|client| client.send(())))
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
@@ -190,22 +172,15 @@ impl<S: Store> RaftStateMachine<TypesOf<S>> for Machine<S> {
             .await
     }
 
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMetaOf<S::Types>,
-        snapshot: Self::SnapshotData,
-    ) -> io::Result<()> {
-        let (meta, store) = (meta.clone(), Arc::clone(&self.store));
-        let call = self.inner.call(Method::InstallSnapshot, |mut machine, _| async move {
-            let result = machine.install_snapshot(&meta, snapshot).await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<C>, snapshot: Self::SnapshotData) -> io::Result<()> {
+        let meta = meta.clone();
+        self.call(Method::InstallSnapshot, |mut machine| async move {
+            (machine.install_snapshot(&meta, snapshot).await, machine)
+        })
+        .await
     }
 
-    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<S::Types, Self::SnapshotData>>> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<C, Self::SnapshotData>>> {
         self.inner
             .call(Method::ReadSnapshot, |mut machine, _| async move { machine.get_current_snapshot().await })
             .await

@@ -10,7 +10,6 @@ use openraft::storage::RaftStateMachine;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use openraft::{OptionalSend, Raft, RaftTypeConfig};
 use std::error::Error;
-use std::future::Future;
 use tokio::time::timeout;
 
 /// The network of a node.

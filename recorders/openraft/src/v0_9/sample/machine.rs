@@ -3,9 +3,10 @@
 use super::disk::{Disk, Stored, Write};
 use super::{Flaws, Types, openraft};
 use openraft::{BasicNode, Entry, EntryPayload, LogId, RaftLogId, Snapshot, SnapshotMeta, StoredMembership};
+use proofmark_raft_runs::sim::lock;
 use proofmark_raft_runs::{Machine as _, Registers};
 use std::io::Cursor;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// The state machine of a node. Its clones are the same one.
 #[derive(Clone)]
@@ -35,20 +36,20 @@ impl Machine {
 
     /// Returns the registers.
     pub fn registers(&self) -> Registers {
-        self.state().registers.clone()
+        lock(&self.state).registers.clone()
     }
 
     pub(super) fn digest(&self) -> String {
-        format!("{:016x}", self.state().registers.digest())
+        format!("{:016x}", lock(&self.state).registers.digest())
     }
 
     pub(super) fn applied(&self) -> (Option<LogId<u64>>, StoredMembership<u64, BasicNode>) {
-        let state = self.state();
+        let state = lock(&self.state);
         (state.applied, state.members.clone())
     }
 
     pub(super) fn apply(&self, entries: &[Entry<Types>]) -> Vec<Vec<u8>> {
-        let state = &mut *self.state();
+        let state = &mut *lock(&self.state);
         let apply = |entry: &Entry<Types>| {
             state.applied = Some(*entry.get_log_id());
             match &entry.payload {
@@ -69,7 +70,7 @@ impl Machine {
 
     /// Returns a snapshot that is on the disk.
     pub(super) fn snapshot(&self, disk: &Disk) -> Snapshot<Types> {
-        let state = &mut *self.state();
+        let state = &mut *lock(&self.state);
         let last = state.applied;
         let mut bytes = state.registers.snapshot();
         (self.flaws.snapshot)(&mut bytes, &state.earlier);
@@ -81,13 +82,9 @@ impl Machine {
     }
 
     pub(super) fn restore(&self, meta: &SnapshotMeta<u64, BasicNode>, bytes: &[u8]) {
-        let state = &mut *self.state();
+        let state = &mut *lock(&self.state);
         state.registers.restore(bytes);
         (state.applied, state.members) = (meta.last_log_id, meta.last_membership.clone());
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

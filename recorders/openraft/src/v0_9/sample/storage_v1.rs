@@ -1,38 +1,13 @@
 //! The storage as one part.
 
-use super::disk::{Disk, Write};
-use super::machine::{Machine, open};
-use super::{Types, openraft};
+use super::disk::Write;
+use super::machine::open;
+use super::{SampleStorage, Types, openraft};
 use openraft::storage::RaftStorage;
 use openraft::{
-    BasicNode, Entry, LogId, LogState, OptionalSend, RaftLogReader, RaftSnapshotBuilder, Snapshot, SnapshotMeta,
-    StorageError, StoredMembership, Vote,
+    BasicNode, Entry, LogId, LogState, OptionalSend, Snapshot, SnapshotMeta, StorageError, StoredMembership, Vote,
 };
-use std::fmt::Debug;
 use std::io::Cursor;
-use std::ops::RangeBounds;
-
-/// The storage of a node.
-#[derive(Clone)]
-pub struct SampleStorage {
-    pub(super) disk: Disk,
-    pub(super) machine: Machine,
-}
-
-impl RaftLogReader<Types> for SampleStorage {
-    async fn try_get_log_entries<B: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: B,
-    ) -> Result<Vec<Entry<Types>>, StorageError<u64>> {
-        Ok(self.disk.read(|files| files.entries(range)))
-    }
-}
-
-impl RaftSnapshotBuilder<Types> for SampleStorage {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError<u64>> {
-        Ok(self.machine.snapshot(&self.disk))
-    }
-}
 
 impl RaftStorage<Types> for SampleStorage {
     type LogReader = Self;

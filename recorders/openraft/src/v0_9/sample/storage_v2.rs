@@ -1,46 +1,15 @@
 //! The storage in two parts.
 
-use super::disk::{Disk, Write};
-use super::machine::{Machine, open};
-use super::{Types, openraft};
+use super::disk::Write;
+use super::machine::open;
+use super::{SampleStorage, Types, openraft};
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::{
-    BasicNode, Entry, LogId, LogState, OptionalSend, RaftLogReader, RaftSnapshotBuilder, Snapshot, SnapshotMeta,
-    StorageError, StoredMembership, Vote,
+    BasicNode, Entry, LogId, LogState, OptionalSend, Snapshot, SnapshotMeta, StorageError, StoredMembership, Vote,
 };
-use std::fmt::Debug;
 use std::io::Cursor;
-use std::ops::RangeBounds;
 
-/// The log of a node.
-#[derive(Clone)]
-pub struct SampleLog {
-    pub(super) disk: Disk,
-}
-
-/// The state machine of a node, with its snapshots.
-#[derive(Clone)]
-pub struct SampleMachine {
-    pub(super) disk: Disk,
-    pub(super) machine: Machine,
-}
-
-impl RaftLogReader<Types> for SampleLog {
-    async fn try_get_log_entries<B: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: B,
-    ) -> Result<Vec<Entry<Types>>, StorageError<u64>> {
-        Ok(self.disk.read(|files| files.entries(range)))
-    }
-}
-
-impl RaftSnapshotBuilder<Types> for SampleMachine {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError<u64>> {
-        Ok(self.machine.snapshot(&self.disk))
-    }
-}
-
-impl RaftLogStorage<Types> for SampleLog {
+impl RaftLogStorage<Types> for SampleStorage {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError<u64>> {
@@ -90,7 +59,7 @@ impl RaftLogStorage<Types> for SampleLog {
     }
 }
 
-impl RaftStateMachine<Types> for SampleMachine {
+impl RaftStateMachine<Types> for SampleStorage {
     type SnapshotBuilder = Self;
 
     async fn applied_state(

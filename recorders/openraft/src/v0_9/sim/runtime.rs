@@ -5,7 +5,6 @@ use crate::sim::random;
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
 use rand_0_8::SeedableRng;
 use rand_0_8::rngs::SmallRng;
-use std::future::Future;
 use std::time::Duration;
 
 /// tokio, with random numbers that the seed of a simulation decides. openraft draws its election timeouts from them.

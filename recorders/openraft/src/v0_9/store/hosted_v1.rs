@@ -2,7 +2,7 @@
 
 use super::readers::{Failure, index, note_state};
 use super::{Store, openraft};
-use crate::sim::{Host, Hosted, Method};
+use crate::sim::{Digested, Host, Hosted, Method};
 use openraft::storage::{Adaptor, RaftStorage};
 use openraft::{
     LogId, LogState, OptionalSend, RaftLogReader, RaftTypeConfig, Snapshot, SnapshotMeta, StoredMembership, Vote,
@@ -11,42 +11,32 @@ use std::fmt::Debug;
 use std::ops::RangeBounds;
 use std::sync::Arc;
 
-/// The storage, and its digest after the last call that may have changed it.
-pub(super) struct Storage<S: Store> {
-    inner: Hosted<S::Storage>,
-    store: Arc<S>,
-    digest: String,
-}
-
-type Recorded<S> = Adaptor<<S as Store>::Types, crate::Storage<Storage<S>>>;
-type EntryOf<S> = <<S as Store>::Types as RaftTypeConfig>::Entry;
-type NodeOf<S> = <<S as Store>::Types as RaftTypeConfig>::Node;
-type DataOf<S> = <<S as Store>::Types as RaftTypeConfig>::SnapshotData;
+type Recorded<S> = Adaptor<<S as Store>::Types, crate::Storage<Digested<<S as Store>::Storage>>>;
 
 /// Opens the storage of a node, and returns its recorded log and state machine.
 pub(super) async fn open<S: Store>(store: &Arc<S>, id: u64, host: &Host) -> (Recorded<S>, Recorded<S>) {
     let store = Arc::clone(store);
     let storage = host.open(move |host, directory| async move {
         let inner = host.adopt(store.open(id, &directory).await?);
-        Ok(Storage { inner, store, digest: String::new() })
+        Ok(Digested::new(inner, store, |store, storage| async move { store.digest(&storage).await }))
     });
     Adaptor::new(host.recorder().storage(storage.await, |storage| storage.digest.clone()))
 }
 
-impl<S: Store> RaftLogReader<S::Types> for Storage<S> {
+impl<C: RaftTypeConfig, S: RaftStorage<C>> RaftLogReader<C> for Digested<S> {
     async fn try_get_log_entries<B: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: B,
-    ) -> Result<Vec<EntryOf<S>>, Failure<S::Types>> {
-        RaftLogReader::<S::Types>::try_get_log_entries(&mut self.inner, range).await
+    ) -> Result<Vec<C::Entry>, Failure<C>> {
+        RaftLogReader::<C>::try_get_log_entries(&mut self.inner, range).await
     }
 }
 
-impl<S: Store> RaftStorage<S::Types> for Storage<S> {
-    type LogReader = Hosted<<S::Storage as RaftStorage<S::Types>>::LogReader>;
-    type SnapshotBuilder = Hosted<<S::Storage as RaftStorage<S::Types>>::SnapshotBuilder>;
+impl<C: RaftTypeConfig<NodeId = u64, Entry: Clone>, S: RaftStorage<C>> RaftStorage<C> for Digested<S> {
+    type LogReader = Hosted<S::LogReader>;
+    type SnapshotBuilder = Hosted<S::SnapshotBuilder>;
 
-    async fn get_log_state(&mut self) -> Result<LogState<S::Types>, Failure<S::Types>> {
+    async fn get_log_state(&mut self) -> Result<LogState<C>, Failure<C>> {
         self.inner
             .call(Method::ReadLog, |mut storage, host| async move {
                 storage.get_log_state().await.inspect(|state| note_state(&host, state))
@@ -60,31 +50,31 @@ impl<S: Store> RaftStorage<S::Types> for Storage<S> {
             .await
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), Failure<S::Types>> {
+    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), Failure<C>> {
         let vote = *vote;
         self.inner.call(Method::SaveVote, move |mut storage, _| async move { storage.save_vote(&vote).await }).await
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, Failure<S::Types>> {
+    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, Failure<C>> {
         self.inner.call(Method::ReadLog, |mut storage, _| async move { storage.read_vote().await }).await
     }
 
-    async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Result<(), Failure<S::Types>> {
+    async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Result<(), Failure<C>> {
         self.inner
             .call(Method::SaveCommitted, move |mut storage, _| async move { storage.save_committed(id).await })
             .await
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>, Failure<S::Types>> {
+    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>, Failure<C>> {
         self.inner.call(Method::ReadLog, |mut storage, _| async move { storage.read_committed().await }).await
     }
 
-    async fn append_to_log<I>(&mut self, entries: I) -> Result<(), Failure<S::Types>>
+    async fn append_to_log<I>(&mut self, entries: I) -> Result<(), Failure<C>>
     where
-        I: IntoIterator<Item = EntryOf<S>> + OptionalSend,
+        I: IntoIterator<Item = C::Entry> + OptionalSend,
     {
         let entries: Vec<_> = entries.into_iter().collect();
-        let last = entries.last().map(index::<S::Types>);
+        let last = entries.last().map(index::<C>);
         self.inner
             .call(Method::Append, move |mut storage, host| async move {
                 storage.append_to_log(entries).await.inspect(|()| host.log().appended(last))
@@ -92,7 +82,7 @@ impl<S: Store> RaftStorage<S::Types> for Storage<S> {
             .await
     }
 
-    async fn delete_conflict_logs_since(&mut self, since: LogId<u64>) -> Result<(), Failure<S::Types>> {
+    async fn delete_conflict_logs_since(&mut self, since: LogId<u64>) -> Result<(), Failure<C>> {
         self.inner
             .call(Method::Truncate, move |mut storage, host| async move {
                 storage.delete_conflict_logs_since(since).await.inspect(|()| host.log().truncated(since.index))
@@ -100,7 +90,7 @@ impl<S: Store> RaftStorage<S::Types> for Storage<S> {
             .await
     }
 
-    async fn purge_logs_upto(&mut self, last: LogId<u64>) -> Result<(), Failure<S::Types>> {
+    async fn purge_logs_upto(&mut self, last: LogId<u64>) -> Result<(), Failure<C>> {
         self.inner
             .call(Method::Purge, move |mut storage, host| async move {
                 storage.purge_logs_upto(last).await.inspect(|()| host.log().purged(last.index))
@@ -108,32 +98,14 @@ impl<S: Store> RaftStorage<S::Types> for Storage<S> {
             .await
     }
 
-    async fn last_applied_state(
-        &mut self,
-    ) -> Result<(Option<LogId<u64>>, StoredMembership<u64, NodeOf<S>>), Failure<S::Types>> {
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Read, |mut storage, _| async move {
-            let result = storage.last_applied_state().await;
-            (result, store.digest(&storage).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+    async fn last_applied_state(&mut self) -> Result<(Option<LogId<u64>>, StoredMembership<u64, C::Node>), Failure<C>> {
+        self.call(Method::Read, |mut storage| async move { (storage.last_applied_state().await, storage) }).await
     }
 
-    async fn apply_to_state_machine(
-        &mut self,
-        entries: &[EntryOf<S>],
-    ) -> Result<Vec<<S::Types as RaftTypeConfig>::R>, Failure<S::Types>> {
+    async fn apply_to_state_machine(&mut self, entries: &[C::Entry]) -> Result<Vec<C::R>, Failure<C>> {
         let entries = entries.to_vec();
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Apply, |mut storage, _| async move {
-            let result = storage.apply_to_state_machine(&entries).await;
-            (result, store.digest(&storage).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+        self.call(Method::Apply, |mut storage| async move { (storage.apply_to_state_machine(&entries).await, storage) })
+            .await
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
@@ -142,27 +114,23 @@ impl<S: Store> RaftStorage<S::Types> for Storage<S> {
             .await
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<DataOf<S>>, Failure<S::Types>> {
+    async fn begin_receiving_snapshot(&mut self) -> Result<Box<C::SnapshotData>, Failure<C>> {
         self.inner.call(Method::Read, |mut storage, _| async move { storage.begin_receiving_snapshot().await }).await
     }
 
     async fn install_snapshot(
         &mut self,
-        meta: &SnapshotMeta<u64, NodeOf<S>>,
-        snapshot: Box<DataOf<S>>,
-    ) -> Result<(), Failure<S::Types>> {
+        meta: &SnapshotMeta<u64, C::Node>,
+        snapshot: Box<C::SnapshotData>,
+    ) -> Result<(), Failure<C>> {
         let meta = meta.clone();
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::InstallSnapshot, |mut storage, _| async move {
-            let result = storage.install_snapshot(&meta, snapshot).await;
-            (result, store.digest(&storage).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+        self.call(Method::InstallSnapshot, |mut storage| async move {
+            (storage.install_snapshot(&meta, snapshot).await, storage)
+        })
+        .await
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<S::Types>>, Failure<S::Types>> {
+    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<C>>, Failure<C>> {
         self.inner
             .call(Method::ReadSnapshot, |mut storage, _| async move { storage.get_current_snapshot().await })
             .await

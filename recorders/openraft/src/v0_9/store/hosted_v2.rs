@@ -2,32 +2,23 @@
 
 use super::readers::{Failure, index, note_state};
 use super::{Store, openraft};
-use crate::sim::{Host, Hosted, Method};
+use crate::sim::{Digested, Host, Hosted, Method};
 use crate::{LogStore, StateMachine};
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{LogId, LogState, OptionalSend, RaftTypeConfig, Snapshot, SnapshotMeta, StoredMembership, Vote};
 use std::sync::Arc;
-
-/// The state machine, and its digest after the last call that may have changed it.
-pub(super) struct Machine<S: Store> {
-    inner: Hosted<S::Machine>,
-    store: Arc<S>,
-    digest: String,
-}
-
-type NodeOf<S> = <<S as Store>::Types as RaftTypeConfig>::Node;
-type DataOf<S> = <<S as Store>::Types as RaftTypeConfig>::SnapshotData;
 
 /// Opens the storage of a node, and returns its recorded log and state machine.
 pub(super) async fn open<S: Store>(
     store: &Arc<S>,
     id: u64,
     host: &Host,
-) -> (LogStore<Hosted<S::Log>>, StateMachine<Machine<S>>) {
+) -> (LogStore<Hosted<S::Log>>, StateMachine<Digested<S::Machine>>) {
     let store = Arc::clone(store);
     let parts = host.open(move |host, directory| async move {
         let (log, machine) = store.open(id, &directory).await?;
-        Ok((host.adopt(log), Machine { inner: host.adopt(machine), store, digest: String::new() }))
+        let (log, machine) = (host.adopt(log), host.adopt(machine));
+        Ok((log, Digested::new(machine, store, |store, machine| async move { store.digest(&machine).await })))
     });
     let (log, machine) = parts.await;
     (host.recorder().log(log), host.recorder().state_machine(machine, |machine| machine.digest.clone()))
@@ -94,36 +85,20 @@ impl<C: RaftTypeConfig<NodeId = u64>, L: RaftLogStorage<C>> RaftLogStorage<C> fo
     }
 }
 
-impl<S: Store> RaftStateMachine<S::Types> for Machine<S> {
-    type SnapshotBuilder = Hosted<<S::Machine as RaftStateMachine<S::Types>>::SnapshotBuilder>;
+impl<C: RaftTypeConfig<NodeId = u64>, M: RaftStateMachine<C>> RaftStateMachine<C> for Digested<M> {
+    type SnapshotBuilder = Hosted<M::SnapshotBuilder>;
 
-    async fn applied_state(
-        &mut self,
-    ) -> Result<(Option<LogId<u64>>, StoredMembership<u64, NodeOf<S>>), Failure<S::Types>> {
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Read, |mut machine, _| async move {
-            let result = machine.applied_state().await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+    async fn applied_state(&mut self) -> Result<(Option<LogId<u64>>, StoredMembership<u64, C::Node>), Failure<C>> {
+        self.call(Method::Read, |mut machine| async move { (machine.applied_state().await, machine) }).await
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<<S::Types as RaftTypeConfig>::R>, Failure<S::Types>>
+    async fn apply<I>(&mut self, entries: I) -> Result<Vec<C::R>, Failure<C>>
     where
-        I: IntoIterator<Item = <S::Types as RaftTypeConfig>::Entry> + OptionalSend,
+        I: IntoIterator<Item = C::Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<_> = entries.into_iter().collect();
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::Apply, |mut machine, _| async move {
-            let result = machine.apply(entries).await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+        self.call(Method::Apply, |mut machine| async move { (machine.apply(entries).await, machine) }).await
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
@@ -132,27 +107,23 @@ impl<S: Store> RaftStateMachine<S::Types> for Machine<S> {
             .await
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<DataOf<S>>, Failure<S::Types>> {
+    async fn begin_receiving_snapshot(&mut self) -> Result<Box<C::SnapshotData>, Failure<C>> {
         self.inner.call(Method::Read, |mut machine, _| async move { machine.begin_receiving_snapshot().await }).await
     }
 
     async fn install_snapshot(
         &mut self,
-        meta: &SnapshotMeta<u64, NodeOf<S>>,
-        snapshot: Box<DataOf<S>>,
-    ) -> Result<(), Failure<S::Types>> {
+        meta: &SnapshotMeta<u64, C::Node>,
+        snapshot: Box<C::SnapshotData>,
+    ) -> Result<(), Failure<C>> {
         let meta = meta.clone();
-        let store = Arc::clone(&self.store);
-        let call = self.inner.call(Method::InstallSnapshot, |mut machine, _| async move {
-            let result = machine.install_snapshot(&meta, snapshot).await;
-            (result, store.digest(&machine).await)
-        });
-        let result;
-        (result, self.digest) = call.await;
-        result
+        self.call(Method::InstallSnapshot, |mut machine| async move {
+            (machine.install_snapshot(&meta, snapshot).await, machine)
+        })
+        .await
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<S::Types>>, Failure<S::Types>> {
+    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<C>>, Failure<C>> {
         self.inner
             .call(Method::ReadSnapshot, |mut machine, _| async move { machine.get_current_snapshot().await })
             .await

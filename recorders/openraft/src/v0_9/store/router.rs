@@ -13,7 +13,6 @@ use openraft::raft::{
 };
 use openraft::{OptionalSend, Raft, RaftNetwork, RaftNetworkFactory, RaftTypeConfig, Snapshot, Vote};
 use std::error::Error;
-use std::future::Future;
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 use tokio::time::timeout;
