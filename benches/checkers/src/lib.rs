@@ -6,6 +6,8 @@
 pub mod check;
 #[cfg(feature = "clock")]
 pub mod clock;
+#[cfg(any(feature = "searches", feature = "driver"))]
+pub mod cost;
 #[cfg(feature = "histories")]
 pub mod history;
 #[cfg(feature = "plain")]

@@ -9,13 +9,14 @@
 mod bare;
 mod run;
 
+use crate::cost::Cost;
 use crate::in_own_process;
 use anyhow::{Result, ensure};
 use clap::Parser;
 use proofmark_bench_runner::options::{Parts, Runs, chosen};
 use proofmark_bench_runner::{Measurement, json, print_line};
 use proofmark_vocabulary::Checkable;
-use run::{Run, Subject};
+use run::Subject;
 
 /// Whether this is the suite `plain`, and not `unoptimised`.
 pub const IS_OPTIMISED: bool = !cfg!(debug_assertions);
@@ -23,7 +24,7 @@ pub const IS_OPTIMISED: bool = !cfg!(debug_assertions);
 /// A model with its constants.
 pub struct Case {
     name: String,
-    run: Box<dyn Fn(Subject, usize) -> Run>,
+    run: Box<dyn Fn(Subject, usize) -> Cost>,
 }
 
 /// Check plain models with each checker in turn
@@ -72,20 +73,19 @@ pub fn main(cases: &[Case]) -> Result<()> {
 
 /// Measures the checkers in turn, so that a change in the machine's load affects them alike.
 fn measure(bench: &str, threads: usize, options: &Options) -> Result<()> {
-    let subjects = chosen(&options.by).into_iter().filter(|&subject| threads == 1 || subject != Subject::Bare);
-    let mut results: Vec<(Subject, Vec<Run>)> = subjects.map(|subject| (subject, Vec::new())).collect();
-    for _ in 0..options.runs.get() {
-        for (subject, runs) in &mut results {
-            // The host of a virtual machine may take back free memory. A checker that needs more than its predecessor
-            // would then pay for its return, so the first of two runs does not count.
-            let _: Run = in_own_process(bench, subject, threads)?;
-            runs.push(in_own_process(bench, subject, threads)?);
-        }
-    }
-    for (subject, runs) in &results {
-        let states = results[0].1[0].states;
-        ensure!(runs.iter().all(|run| run.states == states), "{bench}: {} finds other states", subject.name());
-        let print = |metric, value: &dyn Fn(&Run) -> f64| {
+    let mut subjects = chosen(&options.by);
+    subjects.retain(|&subject| threads == 1 || subject != Subject::Bare);
+    let results = options.runs.alternate(&subjects, |subject| {
+        // The host of a virtual machine may take back free memory. A checker that needs more than its predecessor
+        // would then pay for its return, so the first of two runs does not count.
+        in_own_process::<Cost>(bench, subject, threads)?;
+        in_own_process::<Cost>(bench, subject, threads)
+    })?;
+
+    for (subject, runs) in subjects.iter().zip(&results) {
+        let states = results[0][0].count;
+        ensure!(runs.iter().all(|run| run.count == states), "{bench}: {} finds other states", subject.name());
+        let print = |metric, value: &dyn Fn(&Cost) -> f64| {
             let params = json!({ "threads": threads, "states": states });
             Measurement::of(bench, subject.name(), params, metric, runs.iter().map(value).collect()).print();
         };

@@ -28,6 +28,9 @@ pub struct Measurement {
     /// The better direction. By default it is `Higher` if the metric ends in `/s`, and `Lower` otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub better: Option<Better>,
+    /// Present if the subject reached a limit before it finished: a note such as `stopped at the time limit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<String>,
 }
 
 /// The direction in which a metric improves.
@@ -48,13 +51,24 @@ impl Measurement {
         values.sort_by(f64::total_cmp);
         let [bench, subject, metric] = [bench, subject, metric].map(str::to_owned);
         let median = f64::midpoint(values[last / 2], values[last.div_ceil(2)]);
-        Self { bench, subject, params, metric, median, low: values[0], high: values[last], better: None }
+        Self { bench, subject, params, metric, median, low: values[0], high: values[last], better: None, stopped: None }
     }
 
     /// Sets the better direction, for a metric whose name suggests the wrong one.
     #[must_use]
     pub fn better(self, better: Better) -> Self {
         Self { better: Some(better), ..self }
+    }
+
+    /// Notes that the subject did not finish, if there is a note.
+    #[must_use]
+    pub fn stopped(self, note: Option<&str>) -> Self {
+        Self { stopped: note.map(str::to_owned), ..self }
+    }
+
+    /// Returns the subject for people, with the note that it was stopped.
+    pub fn label(&self) -> String {
+        self.stopped.as_ref().map_or_else(|| self.subject.clone(), |note| format!("{}, {note}", self.subject))
     }
 
     /// Returns whether a higher value is better.

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 pub struct Runs {
     /// Number of runs of each case
     #[arg(long, value_name = "N", default_value = "3")]
-    runs: NonZeroUsize,
+    pub runs: NonZeroUsize,
 }
 
 /// The number and the length of runs.
@@ -47,6 +47,21 @@ impl Runs {
     /// Returns the number, which is at least 1.
     pub fn get(self) -> usize {
         self.runs.get()
+    }
+
+    /// Measures the subjects in turn, so that a change in the machine's load affects them alike. Returns the results of
+    /// each subject.
+    ///
+    /// # Errors
+    /// The first error of `measure`.
+    pub fn alternate<S, T>(self, subjects: &[S], mut measure: impl FnMut(&S) -> Result<T>) -> Result<Vec<Vec<T>>> {
+        let mut results: Vec<_> = subjects.iter().map(|_| Vec::new()).collect();
+        for _ in 0..self.get() {
+            for (subject, results) in subjects.iter().zip(&mut results) {
+                results.push(measure(subject)?);
+            }
+        }
+        Ok(results)
     }
 
     /// Returns the [`chosen`] contenders of all runs in order. Each run starts with the next one.

@@ -116,6 +116,12 @@ fn a_stopped_peer_is_no_yardstick_and_being_stopped_is_a_regression() {
     let run = |ours, peer| saved("m", "seconds", &[(ours, &[1.0]), ("peer, stopped", &[peer])]);
     assert_eq!(bench.compare(&run("proofmark", 120.0), &run("proofmark", 10.0)).code, 0);
     assert_eq!(bench.compare(&run("proofmark", 120.0), &run("proofmark, stopped early", 120.0)).code, 32);
+
+    // Those runs have the older format, with the note in the subject.
+    let stopped =
+        Measurement::of("b", "proofmark", json!({ "threads": 2 }), "seconds", vec![1.0]).stopped(Some("stopped"));
+    let output = bench.compare(&run("proofmark", 120.0), &json!(stopped).to_string());
+    assert!(output.code == 32 && output.out.contains("proofmark, stopped "), "{}", output.out);
 }
 
 #[test]

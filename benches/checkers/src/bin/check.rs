@@ -3,8 +3,9 @@
 use anyhow::{Result, bail};
 use clap::{Parser, ValueEnum};
 use proofmark_bench_checkers::check::first_bug::Bug;
-use proofmark_bench_checkers::check::sample::{Measure, Sample};
+use proofmark_bench_checkers::check::sample::Measure;
 use proofmark_bench_checkers::check::subjects::{Checked, Contender, Subject};
+use proofmark_bench_checkers::cost::Cost;
 use proofmark_bench_runner::child::{self, Allocator};
 use proofmark_bench_runner::options::{Parts, Runs, name};
 use proofmark_bench_runner::{Measurement, json};
@@ -80,27 +81,25 @@ fn measure_first_bug(bug: Bug, runs: Runs) {
 /// Measures each search in a new process. The checkers take turns, so that a change in the load affects them alike.
 fn measure_large(subject: Subject, threads: u16, options: &Options) -> Result<()> {
     let participants = options.participants;
-    let mut samples: [Vec<Sample>; Contender::ALL.len()] = Default::default();
-    for _ in 0..options.runs.get() {
-        for (contender, samples) in Contender::ALL.into_iter().zip(&mut samples) {
-            let measure = Measure { subject, by: contender.by, threads, participants };
-            samples.push(child::run(child::helper(contender.program())?.args(measure.arguments()), &[])?);
-        }
+    let samples = options.runs.alternate(&Contender::ALL, |contender| {
+        let measure = Measure { subject, by: contender.by, threads, participants };
+        child::run::<(u64, Cost)>(child::helper(contender.program())?.args(measure.arguments()), &[])
+    })?;
+
+    let (generated, Cost { count: distinct, .. }) = samples[0][0];
+    if let Some(other) = samples.iter().flatten().find(|(other, cost)| (*other, cost.count) != (generated, distinct)) {
+        bail!("the checkers explored different states, so nothing is compared: {:?} and {other:?}", samples[0][0]);
     }
-    let first = samples[0][0];
-    let differs = |sample: &&Sample| sample.generated != first.generated || sample.distinct != first.distinct;
-    if let Some(other) = samples.iter().flatten().find(differs) {
-        bail!("the checkers explored different states, so nothing is compared: {first:?} and {other:?}");
-    }
+
     for (contender, samples) in Contender::ALL.into_iter().zip(&samples) {
-        let print = |metric, figure: fn(&Sample) -> f64| {
+        let print = |metric, figure: &dyn Fn(&Cost) -> f64| {
             let params = json!({ "participants": participants, "threads": threads });
-            let values = samples.iter().map(figure).collect();
+            let values = samples.iter().map(|(_, cost)| figure(cost)).collect();
             Measurement::of(&name(&subject), &contender.name(), params, metric, values).print();
         };
-        print("distinct states/s", |sample| sample.distinct as f64 / sample.seconds);
-        print(GENERATED, |sample| sample.generated as f64 / sample.seconds);
-        print("peak bytes/distinct state", |sample| sample.peak_memory_bytes as f64 / sample.distinct as f64);
+        print("distinct states/s", &|cost| distinct as f64 / cost.seconds);
+        print(GENERATED, &|cost| generated as f64 / cost.seconds);
+        print("peak bytes/distinct state", &|cost| cost.peak_bytes as f64 / distinct as f64);
     }
     Ok(())
 }

@@ -129,9 +129,9 @@ fn sample(case: &str, model: Model, histories: impl Iterator<Item = RecordedHist
 fn measure(case: &str, model: Model, histories: &[RecordedHistory], peer: Option<fn(&[RecordedHistory]) -> Runs>) {
     let operations: usize = histories.iter().map(|history| history.operations().len()).sum();
     let print = |subject: &str, (verdicts, seconds): Runs| {
-        let stopped = if verdicts.contains(&Validity::Undecided) { ", stopped" } else { "" };
+        let stopped = verdicts.contains(&Validity::Undecided).then_some("stopped");
         let params = json!({"case": case, "operations": operations});
-        Measurement::of(BENCH, &format!("{subject}{stopped}"), params, "seconds", seconds).print();
+        Measurement::of(BENCH, subject, params, "seconds", seconds).stopped(stopped).print();
         verdicts
     };
     let mut options = Options::default();

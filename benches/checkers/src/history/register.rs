@@ -101,13 +101,13 @@ impl Contender {
     }
 
     fn print(&self, case: Case, operations: usize) {
-        let mut subject = name(&self.checker) + self.allocator.suffix(self.checker == Checker::Proofmark);
-        if self.samples.iter().any(|sample| sample.linearizable.is_none()) {
-            subject += ", stopped without a verdict";
-        }
+        let subject = name(&self.checker) + self.allocator.suffix(self.checker == Checker::Proofmark);
+        let is_stopped = self.samples.iter().any(|sample| sample.linearizable.is_none());
         let print = |metric, figure: &dyn Fn(&Judged) -> f64| {
             let params = json!({ "clients": CLIENTS, "operations": operations });
-            Measurement::of(&name(&case), &subject, params, metric, self.samples.iter().map(figure).collect()).print();
+            let line =
+                Measurement::of(&name(&case), &subject, params, metric, self.samples.iter().map(figure).collect());
+            line.stopped(is_stopped.then_some("stopped without a verdict")).print();
         };
         print("seconds", &|sample| sample.seconds);
         print("peak bytes/operation", &|sample| sample.peak_memory_bytes as f64 / operations as f64);

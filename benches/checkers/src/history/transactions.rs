@@ -35,20 +35,20 @@ fn measure(kind: Kind, isolation: Isolation, levels: &[Consistency], size: usize
     drop(text);
     for &level in levels {
         let params = json!({"transactions": size, "database": format!("{isolation:?}"), "level": level.name()});
-        let print = |subject: &str, reading: f64, checking: f64| {
+        let print = |subject: &str, stopped, reading: f64, checking: f64| {
             for (metric, seconds) in [("seconds to check", checking), ("seconds to read and check", reading + checking)]
             {
-                Measurement::of(name, subject, params.clone(), metric, vec![seconds]).print();
+                Measurement::of(name, subject, params.clone(), metric, vec![seconds]).stopped(stopped).print();
             }
         };
         let (result, seconds) =
             timed(|| check(&history, ours, level, &Options::default(), &Limits::default().with_timeout(LIMIT)));
         let result = result.expect("the writes are unique");
-        print(if result.undecided.is_some() { "proofmark, stopped" } else { "proofmark" }, reading_seconds, seconds);
+        print("proofmark", result.undecided.is_some().then_some("stopped"), reading_seconds, seconds);
 
         let options = adya::Opts { models: vec![level.name().to_owned()], ..adya::Opts::default() };
         let (report, seconds) = timed(|| adya::check(&theirs_read, theirs, &options));
-        print("adya 0.1", theirs_seconds, seconds);
+        print("adya 0.1", None, theirs_seconds, seconds);
         let found: Vec<_> = result.anomalies.iter().map(|anomaly| &anomaly.name).collect();
         eprintln!("{name} {params}: proofmark found {found:?}, adya {:?}", report.anomaly_types);
         assert!(

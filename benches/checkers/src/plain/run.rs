@@ -1,14 +1,12 @@
 //! One search of one model by one checker.
 
 use super::{IS_OPTIMISED, bare};
-use crate::clock::processor_seconds;
+use crate::cost::Cost;
 use clap::ValueEnum;
 use proofmark_check::{Identity, Options, Traversal, check, memory};
 use proofmark_vocabulary::{Checkable, Plain};
-use serde::{Deserialize, Serialize};
 use stateright::Checker;
 use std::sync::Arc;
-use std::time::Instant;
 
 /// A checker.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -29,15 +27,6 @@ pub enum Subject {
     Bare,
 }
 
-/// The result of a search.
-#[derive(Serialize, Deserialize)]
-pub struct Run {
-    pub states: u64,
-    pub seconds: f64,
-    pub processor_seconds: f64,
-    pub peak_bytes: u64,
-}
-
 impl Subject {
     pub fn name(self) -> &'static str {
         match self {
@@ -51,16 +40,9 @@ impl Subject {
         }
     }
 
-    pub fn run<M: Checkable>(self, model: M, threads: usize) -> Run {
-        let started = Instant::now();
-        let processor = processor_seconds();
+    pub fn run<M: Checkable>(self, model: M, threads: usize) -> Cost {
         // Stateright's clock stops before its tables are freed, and ours afterwards unless it has kept many states.
-        let finish = |states| Run {
-            states,
-            seconds: started.elapsed().as_secs_f64(),
-            processor_seconds: processor_seconds() - processor,
-            peak_bytes: memory::high_water(),
-        };
+        let finish = Cost::start();
         match self {
             Subject::Test | Subject::Fingerprints | Subject::BreadthFirst | Subject::DepthFirst => {
                 finish(ours(model, self, threads))

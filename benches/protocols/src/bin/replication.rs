@@ -19,20 +19,17 @@ struct Options {
 /// Number of commands that a run commits.
 const COMMANDS: usize = 400_000;
 
-fn main() {
+fn main() -> anyhow::Result<()> {
     let Options { runs } = Options::parse();
     for bytes in [16, 256] {
         for batch in [1, 64] {
             let load = Load { bytes, batch };
-            let mut rates = [const { Vec::new() }; SUBJECTS.len()];
-            for _ in 0..runs.get() {
-                for (subject, rates) in SUBJECTS.iter().zip(&mut rates) {
-                    rates.push(COMMANDS as f64 / (subject.time)(load, COMMANDS).as_secs_f64());
-                }
-            }
+            let rates =
+                runs.alternate(SUBJECTS, |subject| Ok(COMMANDS as f64 / (subject.time)(load, COMMANDS).as_secs_f64()))?;
             for (subject, rates) in SUBJECTS.iter().zip(rates) {
                 Measurement::of("replication", subject.name, json!(load), "commands/s", rates).print();
             }
         }
     }
+    Ok(())
 }

@@ -17,9 +17,6 @@ pub enum Keys {
 }
 
 impl Keys {
-    /// All distributions.
-    pub const ALL: [Self; 3] = [Self::Uniform, Self::Zipf16, Self::One];
-
     /// The name of the suite that locks them.
     pub const fn suite(self) -> &'static str {
         match self {

@@ -9,7 +9,6 @@ use lockable::LockPool;
 use parking_lot::Mutex;
 use proofmark_protocols::locks::table::{Config, Fairness, LockTable, Mode};
 use std::collections::HashMap;
-use std::future::Future;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 

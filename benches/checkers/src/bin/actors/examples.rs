@@ -2,7 +2,8 @@
 
 #![allow(warnings, clippy::all, clippy::pedantic, reason = "the included code is Stateright's")]
 
-use crate::run::{Job, Run};
+use crate::run::Job;
+use proofmark_bench_checkers::cost::Cost;
 
 /// An example with its constants.
 pub struct Example {
@@ -11,7 +12,7 @@ pub struct Example {
     pub depth: Option<usize>,
     /// Whether it has a property of the history alone.
     pub has_history: bool,
-    pub run: fn(&Job) -> Run,
+    pub run: fn(&Job) -> Cost,
 }
 
 pub const EXAMPLES: [Example; 4] = [
@@ -24,7 +25,7 @@ pub const EXAMPLES: [Example; 4] = [
 mod paxos {
     include!(concat!(env!("OUT_DIR"), "/paxos.rs"));
 
-    pub fn run(job: &super::Job) -> super::Run {
+    pub fn run(job: &super::Job) -> super::Cost {
         let network = Network::new_unordered_nonduplicating([]);
         job.run_register(PaxosModelCfg { client_count: 3, server_count: 3, network }.into_model())
     }
@@ -33,7 +34,7 @@ mod paxos {
 mod linearizable_register {
     include!(concat!(env!("OUT_DIR"), "/linearizable-register.rs"));
 
-    pub fn run(job: &super::Job) -> super::Run {
+    pub fn run(job: &super::Job) -> super::Cost {
         let network = Network::new_ordered([]);
         job.run_register(AbdModelCfg { client_count: 2, server_count: 3, network }.into_model())
     }
@@ -42,7 +43,7 @@ mod linearizable_register {
 mod single_copy_register {
     include!(concat!(env!("OUT_DIR"), "/single-copy-register.rs"));
 
-    pub fn run(job: &super::Job) -> super::Run {
+    pub fn run(job: &super::Job) -> super::Cost {
         let network = Network::new_unordered_nonduplicating([]);
         job.run_register(SingleCopyModelCfg { client_count: 4, server_count: 1, network }.into_model())
     }
@@ -51,7 +52,7 @@ mod single_copy_register {
 mod raft {
     include!(concat!(env!("OUT_DIR"), "/raft.rs"));
 
-    pub fn run(job: &super::Job) -> super::Run {
+    pub fn run(job: &super::Job) -> super::Cost {
         let network = Network::new_unordered_nonduplicating([]);
         job.run(RaftModelCfg { server_count: 3, network }.into_model(), |actors| actors)
     }

@@ -7,10 +7,11 @@ mod run;
 use anyhow::Result;
 use clap::{Parser, ValueEnum};
 use examples::{EXAMPLES, Example};
+use proofmark_bench_checkers::cost::Cost;
 use proofmark_bench_checkers::in_own_process;
 use proofmark_bench_runner::options::{Parts, Runs};
 use proofmark_bench_runner::{Measurement, json, print_line};
-use run::{Job, Run, Subject};
+use run::{Job, Subject};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -54,24 +55,20 @@ fn measure(example: &Example, threads: usize, runs: Runs) -> Result<()> {
         Subject::DepthFirst => example.depth.is_none(),
         _ => true,
     });
-    let mut results: Vec<(Subject, Vec<Run>)> = subjects.map(|&subject| (subject, Vec::new())).collect();
-    for _ in 0..runs.get() {
-        for (subject, runs) in &mut results {
-            runs.push(in_own_process(bench, subject, threads)?);
-        }
-    }
-    let states = results[0].1[0].states;
-    for (subject, runs) in &results {
+    let subjects: Vec<_> = subjects.copied().collect();
+    let results = runs.alternate(&subjects, |subject| in_own_process::<Cost>(bench, subject, threads))?;
+    let states = results[0][0].count;
+    for (subject, runs) in subjects.iter().zip(&results) {
         // At a depth limit, Stateright misses states: its searches may first reach them by longer paths.
         let may_differ = example.depth.is_some() && matches!(subject, Subject::Bfs | Subject::Dfs);
-        assert!(may_differ || runs.iter().all(|run| run.states == states), "{} finds other states", subject.name());
-        eprintln!("{bench}, {threads} threads, {}: {} states", subject.name(), runs[0].states);
-        let print = |metric, value: fn(&Run) -> f64| {
+        assert!(may_differ || runs.iter().all(|run| run.count == states), "{} finds other states", subject.name());
+        eprintln!("{bench}, {threads} threads, {}: {} states", subject.name(), runs[0].count);
+        let print = |metric, value: fn(&Cost) -> f64| {
             let values = runs.iter().map(value).collect();
             Measurement::of(bench, subject.name(), json!({ "threads": threads }), metric, values).print();
         };
-        print("states/s", |run| run.states as f64 / run.seconds);
-        print("bytes per state", |run| run.peak_bytes as f64 / run.states as f64);
+        print("states/s", |run| run.count as f64 / run.seconds);
+        print("bytes per state", |run| run.peak_bytes as f64 / run.count as f64);
     }
     Ok(())
 }

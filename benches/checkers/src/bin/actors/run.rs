@@ -1,16 +1,15 @@
 //! One search of one model by one checker.
 
 use clap::ValueEnum;
+use proofmark_bench_checkers::cost::Cost;
 use proofmark_check::actors::{self, Actors, CheckableActor, CheckableHistory};
-use proofmark_check::{Identity, Options, Outcome, check, memory};
+use proofmark_check::{Identity, Options, Outcome, check};
 use proofmark_vocabulary::Plain;
-use serde::{Deserialize, Serialize};
 use stateright::actor::{ActorModel, Id};
 use stateright::semantics::LinearizabilityTester;
 use stateright::semantics::register::Register;
 use stateright::{Checker, Expectation, Model};
 use std::sync::Arc;
-use std::time::Instant;
 
 /// A checker.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -36,14 +35,6 @@ pub struct Job {
     pub depth: Option<usize>,
 }
 
-/// The result of a search.
-#[derive(Serialize, Deserialize)]
-pub struct Run {
-    pub states: u64,
-    pub seconds: f64,
-    pub peak_bytes: u64,
-}
-
 impl Subject {
     pub fn name(self) -> &'static str {
         match self {
@@ -62,7 +53,7 @@ impl Job {
     pub fn run_register<A: CheckableActor, C: Send + Sync + 'static>(
         &self,
         model: ActorModel<A, C, LinearizabilityTester<Id, Register<char>>>,
-    ) -> Run {
+    ) -> Cost {
         self.run(model, |actors| {
             actors.history_property(Expectation::Always, "linearizable", |_, history| {
                 history.serialized_history().is_some()
@@ -75,7 +66,7 @@ impl Job {
         &self,
         model: ActorModel<A, C, H>,
         declare: impl FnOnce(Actors<A, C, H>) -> Actors<A, C, H>,
-    ) -> Run {
+    ) -> Cost {
         let max_depth = self.depth.map(|depth| depth as u64);
         let options = Options {
             threads: self.threads,
@@ -89,10 +80,8 @@ impl Job {
         let peer = |model: ActorModel<A, C, H>| {
             model.checker().threads(self.threads).target_max_depth(self.depth.unwrap_or(0))
         };
-        let started = Instant::now();
         // Stateright's clock stops before its tables are freed, and ours afterwards.
-        let finish =
-            |states| Run { states, seconds: started.elapsed().as_secs_f64(), peak_bytes: memory::high_water() };
+        let finish = Cost::start();
         match self.subject {
             Subject::Actors | Subject::DepthFirst => finish(packed(Actors::new(model))),
             Subject::History => finish(packed(declare(Actors::new(model)))),

@@ -2,7 +2,7 @@
 //! own, so that its peak memory is known. Both have the system's allocator, as a user's test does.
 
 mod cases;
-mod cost;
+
 mod counters;
 mod ours;
 mod peer;
@@ -10,7 +10,8 @@ mod peer;
 use anyhow::{Result, ensure};
 use cases::{CASES, Case};
 use clap::{Parser, ValueEnum};
-use cost::Cost;
+use proofmark_bench_checkers::cost::Cost;
+
 use ours::Run;
 use proofmark_bench_checkers::in_own_process;
 use proofmark_bench_runner::options::{Parts, Runs, name};
@@ -69,7 +70,7 @@ fn measure(case: &Case, options: &Options) -> Result<()> {
         let mut peer = Vec::new();
         for _ in 0..options.runs.get() {
             let run: Run = in_own_process(&bench, &Subject::Proofmark, threads.get())?;
-            let counts = (run.cost.steps, run.taken);
+            let counts = (run.cost.count, run.taken);
             ensure!(*first_counts.get_or_insert(counts) == counts, "{bench}: the runs differ in their coverage");
             ours.push(run);
 
@@ -96,14 +97,14 @@ fn report(bench: &str, threads: NonZeroUsize, ours: &[Run], peer: &[Cost]) {
         }
     };
 
-    print_both("µs per step", |cost| 1e6 * cost.seconds / cost.steps as f64);
-    print_both("processor µs per step", |cost| 1e6 * cost.processor_seconds / cost.steps as f64);
+    print_both("µs per step", |cost| 1e6 * cost.seconds / cost.count as f64);
+    print_both("processor µs per step", |cost| 1e6 * cost.processor_seconds / cost.count as f64);
     print_both("peak MiB", |cost| cost.peak_bytes as f64 / f64::from(1 << 20));
     // Generated actions are no transitions, and their model lists nothing.
     if ours.iter().any(|run| run.taken == 0) {
         return;
     }
-    of_ours("steps per transition taken", &|run| run.cost.steps as f64 / run.taken as f64).print();
+    of_ours("steps per transition taken", &|run| run.cost.count as f64 / run.taken as f64).print();
     let share = |run: &Run| 100.0 * run.model_seconds / run.cost.processor_seconds;
     of_ours("% of time in the model", &share).better(Better::Higher).print();
 }

@@ -1,9 +1,10 @@
 //! The test with `drive!`.
 
 use crate::cases::{Case, Mode};
-use crate::cost::Cost;
 use crate::counters::{Action, Counters, EXPANSIONS, Values};
 use crate::peer;
+use proofmark_bench_checkers::clock::timed;
+use proofmark_bench_checkers::cost::Cost;
 use proofmark_testing::driver::{Coverage, Driver};
 use proofmark_testing::stateright::Model;
 use proofmark_testing::{Config, drive, drive_state_machine};
@@ -23,12 +24,10 @@ pub struct Run {
 
 /// Measures a whole test: the graph, the model's check, the planning and the runs. It panics unless the code conforms.
 pub fn run(case: &'static Case, threads: usize) -> Run {
-    let mut coverage = Coverage::default();
-    let cost = Cost::of(|| {
-        coverage =
-            if case.mode == Mode::Generated { run_generated(case, threads) } else { driver(case, threads).assert_ok() };
-        coverage.steps
-    });
+    let finish = Cost::start();
+    let coverage =
+        if case.mode == Mode::Generated { run_generated(case, threads) } else { driver(case, threads).assert_ok() };
+    let cost = finish(coverage.steps);
     let expansions = EXPANSIONS.load(Ordering::Relaxed);
     Run { cost, taken: coverage.taken, model_seconds: model_seconds(case.model, expansions) }
 }
@@ -90,7 +89,7 @@ fn perform(values: Values, action: Action, mode: Mode) -> Values {
 /// calls would cost more than the call.
 fn model_seconds(model: Counters, expansions: u64) -> f64 {
     let mut actions = Vec::new();
-    let cost = Cost::of(|| {
+    let ((), seconds) = timed(|| {
         for _ in 0..expansions {
             // All actions are enabled in this state.
             let state = black_box([1; _]);
@@ -100,9 +99,8 @@ fn model_seconds(model: Counters, expansions: u64) -> f64 {
                 black_box(model.next_state(&state, action));
             }
         }
-        expansions
     });
-    cost.processor_seconds
+    seconds
 }
 
 const SAMPLE_STEPS: u64 = 200_000;

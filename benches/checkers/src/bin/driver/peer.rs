@@ -1,8 +1,8 @@
 //! The same test with proptest-state-machine, which takes random walks on one thread.
 
 use crate::cases::Case;
-use crate::cost::Cost;
 use crate::counters::{Action, Shape, Values};
+use proofmark_bench_checkers::cost::Cost;
 use proptest::prop_oneof;
 use proptest::sample::select;
 use proptest::strategy::{BoxedStrategy, Just, Strategy};
@@ -37,15 +37,14 @@ pub fn run(case: &'static Case) -> Cost {
     let cases = STEPS / length;
     let config = Config { cases, max_local_rejects: u32::MAX, failure_persistence: None, ..Config::default() };
 
-    Cost::of(|| {
-        let walks = Test::sequential_strategy(length as usize);
-        let result = TestRunner::new(config.clone()).run(&walks, |(initial, actions, seen)| {
-            Test::test_sequential(config.clone(), initial, actions, seen);
-            Ok(())
-        });
-        result.expect("the code follows the model");
-        u64::from(cases * length)
-    })
+    let finish = Cost::start();
+    let walks = Test::sequential_strategy(length as usize);
+    let result = TestRunner::new(config.clone()).run(&walks, |(initial, actions, seen)| {
+        Test::test_sequential(config.clone(), initial, actions, seen);
+        Ok(())
+    });
+    result.expect("the code follows the model");
+    finish(u64::from(cases * length))
 }
 
 /// The model and the code.

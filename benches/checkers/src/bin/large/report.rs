@@ -7,18 +7,19 @@ use proofmark_bench_runner::{Measurement, Skipped, json};
 pub fn print(contender: &str, participants: u32, outcome: &Outcome) {
     let skip = |reason| Skipped::new(BENCH, &format!("{contender}, {participants} participants: {reason}")).print();
     let (note, search) = match *outcome {
-        Outcome::Finished(search) => ("", search),
-        Outcome::Stopped(Limit::Time, Some(search)) => (", stopped at the time limit", search),
-        Outcome::Stopped(Limit::Memory, Some(search)) => (", stopped at the memory limit", search),
+        Outcome::Finished(search) => (None, search),
+        Outcome::Stopped(Limit::Time, Some(search)) => (Some("stopped at the time limit"), search),
+        Outcome::Stopped(Limit::Memory, Some(search)) => (Some("stopped at the memory limit"), search),
         Outcome::Stopped(_, None) => return skip("it was stopped before it reported progress"),
         Outcome::Skipped(reason) => return skip(reason),
     };
-    let subject = format!("{contender}{note}");
+
     let print = |metric, value| {
-        Measurement::of(BENCH, &subject, json!({ "participants": participants }), metric, vec![value]).print();
+        let params = json!({ "participants": participants });
+        Measurement::of(BENCH, contender, params, metric, vec![value]).stopped(note).print();
     };
     print("generated states/s", search.rate());
-    if note.is_empty() {
+    if note.is_none() {
         print("seconds", search.elapsed.as_secs_f64());
     }
     let sizes = [

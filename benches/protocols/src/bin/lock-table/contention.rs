@@ -3,7 +3,7 @@
 use crate::{Entrant, TIMED_RUNS};
 use anyhow::Result;
 use proofmark_bench_protocols::lock_table::contender::{Calls, EVENTUAL, LOCKABLE, OURS, SHARDED};
-use proofmark_bench_protocols::lock_table::crowd::{Crowd, Pass};
+use proofmark_bench_protocols::lock_table::crowd::{Crowd, Done, Pass};
 use proofmark_bench_protocols::lock_table::keys::Keys;
 use proofmark_bench_runner::options::TimedRuns;
 use proofmark_bench_runner::{Better, Measurement, child, json};
@@ -43,54 +43,39 @@ impl Drop for Busy {
 }
 
 /// Measures every case under a load.
-pub(crate) fn measure(load: Load, timed: TimedRuns) -> Result<Vec<Measurement>> {
+pub(crate) fn measure(load: Load, timed: TimedRuns) -> Result<()> {
     let _busy = match load {
         Load::Idle => None,
         Load::Busy => Some([Busy::start()?, Busy::start()?]),
     };
-    let mut measured = Vec::new();
     for keys in [Keys::Zipf16, Keys::One] {
         for threads in [2, 4, 8] {
-            measured.extend(measure_case(load.suite(), keys, threads, timed));
+            measure_case(load.suite(), keys, threads, timed)?;
         }
     }
-    Ok(measured)
+    Ok(())
 }
 
-fn measure_case(suite: &str, keys: Keys, threads: usize, timed: TimedRuns) -> Vec<Measurement> {
+fn measure_case(suite: &str, keys: Keys, threads: usize, timed: TimedRuns) -> Result<()> {
     // Shares mean little unless a run spans many time slices of each thread.
     let duration = 3 * timed.duration();
     eprintln!("{suite}: {}, {threads} threads, {} runs of {duration:?} each", keys.words(), timed.runs.get());
     let crowd = Crowd::of(threads, keys);
     let mut entrants = Entrant::all();
     entrants.retain(|entrant| entrant.contender.calls == Calls::Blocking && SUBJECTS.contains(&entrant.contender.name));
-    let mut figures = vec![[const { Vec::new() }; 3]; entrants.len()];
-    for _ in 0..timed.runs.get() {
-        for (entrant, [rates, shares, _]) in entrants.iter().zip(&mut figures) {
-            let done = entrant.run(&crowd, Pass::Count, duration);
-            rates.push(done.rate());
-            shares.push(done.least_share());
-        }
+    let counted = timed.runs.alternate(&entrants, |entrant| Ok(entrant.run(&crowd, Pass::Count, duration)))?;
+    // The longest cycle includes the release, because a table may make its caller wait there too.
+    let longest_wait = |entrant: &Entrant| Ok(entrant.run(&crowd, Pass::Time, duration).latencies.max() as f64);
+    let waits = TIMED_RUNS.alternate(&entrants, longest_wait)?;
+
+    for ((entrant, counted), waits) in entrants.iter().zip(counted).zip(waits) {
+        let params = json!({ "keys": keys.words(), "threads": threads });
+        let line = |metric, values| Measurement::of(suite, entrant.contender.name, params.clone(), metric, values);
+        line("cycles/s", counted.iter().map(Done::rate).collect()).print();
+        line("least share", counted.iter().map(Done::least_share).collect()).better(Better::Higher).print();
+        line("longest wait nanoseconds", waits).print();
     }
-    for _ in 0..TIMED_RUNS {
-        for (entrant, [_, _, waits]) in entrants.iter().zip(&mut figures) {
-            waits.push(entrant.run(&crowd, Pass::Time, duration).latencies.max() as f64);
-        }
-    }
-    let mut measured = Vec::new();
-    for (entrant, figures) in entrants.iter().zip(figures) {
-        for (metric, values) in [RATE, LEAST_SHARE, LONGEST_WAIT].into_iter().zip(figures) {
-            let params = json!({ "keys": keys.words(), "threads": threads });
-            let line = Measurement::of(suite, entrant.contender.name, params, metric, values);
-            measured.push(if metric == LEAST_SHARE { line.better(Better::Higher) } else { line });
-        }
-    }
-    measured
+    Ok(())
 }
 
 const SUBJECTS: [&str; 4] = [OURS, EVENTUAL, SHARDED, LOCKABLE];
-
-const RATE: &str = "cycles/s";
-const LEAST_SHARE: &str = "least share";
-/// The longest cycle. It includes the release, because a table may make its caller wait there too.
-const LONGEST_WAIT: &str = "longest wait nanoseconds";

@@ -11,10 +11,11 @@ use proofmark_bench_protocols::lock_table::hand_over;
 use proofmark_bench_protocols::lock_table::held::{Held, Hold};
 use proofmark_bench_protocols::lock_table::hot_key::Shape;
 use proofmark_bench_protocols::lock_table::keys::Keys;
-use proofmark_bench_runner::options::{Parts, TimedRuns};
+use proofmark_bench_runner::options::{Parts, Runs, TimedRuns};
 use proofmark_bench_runner::{Measurement, child, json};
 use proofmark_protocols::locks::table::Policy;
 use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
@@ -64,17 +65,16 @@ fn main() -> Result<()> {
         exit_if_stuck(contender, || contender.excludes()).map_err(Error::msg)?;
     }
     for &part in parts {
-        let lines = match part {
-            Part::Cycle if large => continue,
+        match part {
+            Part::Cycle if large => {}
             Part::Cycle => cycles(timed),
-            Part::Crowds(keys) => crowds(keys, timed),
+            Part::Crowds(keys) => crowds(keys, timed)?,
             Part::Contention(load) => contention::measure(load, timed)?,
-            Part::HotKey => hot_key(timed),
+            Part::HotKey => hot_key(timed)?,
             Part::HandOver => hand_overs(timed),
-            Part::Fairness => fairness(timed),
+            Part::Fairness => fairness(timed)?,
             Part::Memory => memory()?,
-        };
-        lines.iter().for_each(Measurement::print);
+        }
     }
     Ok(())
 }
@@ -122,8 +122,7 @@ impl Entrant {
     }
 }
 
-fn cycles(timed: TimedRuns) -> Vec<Measurement> {
-    let mut measured = Vec::new();
+fn cycles(timed: TimedRuns) {
     for (distribution, keys) in [("uniform", Keys::Uniform.draw(0)), ("one", Keys::One.draw(0))] {
         for Entrant { contender, table } in Entrant::all() {
             let rate = || {
@@ -139,87 +138,70 @@ fn cycles(timed: TimedRuns) -> Vec<Measurement> {
             rate();
             let rates = (0..timed.runs.get()).map(|_| rate()).collect();
             let params = json!({ "calls": contender.calls.name(), "keys": distribution, "threads": 1 });
-            measured.push(Measurement::of(Part::Cycle.name(), contender.name, params, "cycles/s", rates));
+            Measurement::of(Part::Cycle.name(), contender.name, params, "cycles/s", rates).print();
         }
     }
-    measured
 }
 
-fn crowds(keys: Keys, timed: TimedRuns) -> Vec<Measurement> {
+fn crowds(keys: Keys, timed: TimedRuns) -> Result<()> {
     let duration = timed.duration();
-    let mut measured = Vec::new();
     for threads in THREADS {
         eprintln!("{}: {threads} at a time, {} runs of {duration:?} each", keys.suite(), timed.runs.get());
         let crowd = Crowd::of(threads, keys);
         let entrants = Entrant::all();
-        let mut rates = vec![Vec::new(); entrants.len()];
-        // The tables take turns, so that a change in the load affects them alike. The first run only warms them up.
-        for run in 0..=timed.runs.get() {
-            for (entrant, rates) in entrants.iter().zip(&mut rates) {
-                let done = entrant.run(&crowd, Pass::Count, duration);
-                if run > 0 {
-                    rates.push(done.rate());
-                }
-            }
+
+        // The first run only warms up the tables.
+        for entrant in &entrants {
+            entrant.run(&crowd, Pass::Count, duration);
         }
-        let mut latencies = vec![[const { Vec::new() }; QUANTILES.len()]; entrants.len()];
-        for _ in 0..TIMED_RUNS {
-            for (entrant, latencies) in entrants.iter().zip(&mut latencies) {
-                let done = entrant.run(&crowd, Pass::Time, duration);
-                for ((_, quantile), values) in QUANTILES.iter().zip(latencies) {
-                    values.push(done.latencies.value_at_quantile(*quantile) as f64);
-                }
+        let rates = timed.runs.alternate(&entrants, |entrant| Ok(entrant.run(&crowd, Pass::Count, duration).rate()))?;
+        let latencies =
+            TIMED_RUNS.alternate(&entrants, |entrant| Ok(entrant.run(&crowd, Pass::Time, duration).latencies))?;
+
+        for ((entrant, rates), latencies) in entrants.iter().zip(rates).zip(latencies) {
+            let print = |metric, values| print(keys.suite(), entrant.contender, threads, metric, values);
+            print("cycles/s", rates);
+            for (metric, quantile) in QUANTILES {
+                print(metric, latencies.iter().map(|run| run.value_at_quantile(quantile) as f64).collect());
             }
-        }
-        for (entrant, (rates, latencies)) in entrants.iter().zip(rates.into_iter().zip(latencies)) {
-            let line = |metric, values| line(keys.suite(), entrant.contender, threads, metric, values);
-            measured.push(line("cycles/s", rates));
-            measured.extend(QUANTILES.iter().zip(latencies).map(|((metric, _), values)| line(metric, values)));
         }
     }
-    measured
+    Ok(())
 }
 
-fn hot_key(timed: TimedRuns) -> Vec<Measurement> {
+fn hot_key(timed: TimedRuns) -> Result<()> {
     let suite = Part::HotKey.name();
-    let mut measured = Vec::new();
     for shape in Shape::ALL {
         for tasks in TASKS {
             eprintln!("{suite}: {tasks} {}, {} runs of {:?} each", shape.name(), timed.runs.get(), timed.duration());
-            let mut rates = [const { Vec::new() }; POLICIES.len()];
-            for _ in 0..timed.runs.get() {
-                for ((_, policy), rates) in POLICIES.into_iter().zip(&mut rates) {
-                    let run = shape.run(policy, tasks, timed.duration());
-                    assert!(policy != Policy::Detect || run.refusals == 0, "detection refused without a deadlock");
-                    rates.push(run.rate);
-                }
-            }
+            let rates = timed.runs.alternate(&POLICIES, |&(_, policy)| {
+                let run = shape.run(policy, tasks, timed.duration());
+                assert!(policy != Policy::Detect || run.refusals == 0, "detection refused without a deadlock");
+                Ok(run.rate)
+            })?;
             for ((subject, _), rates) in POLICIES.into_iter().zip(rates) {
                 let params = json!({ "shape": shape.name(), "tasks": tasks });
-                measured.push(Measurement::of(suite, subject, params, "transactions/s", rates));
+                Measurement::of(suite, subject, params, "transactions/s", rates).print();
             }
         }
     }
-    measured
+    Ok(())
 }
 
-fn fairness(timed: TimedRuns) -> Vec<Measurement> {
+fn fairness(timed: TimedRuns) -> Result<()> {
     let suite = Part::Fairness.name();
     let duration = 3 * timed.duration();
     eprintln!("{suite}: 8 at a time, {} runs of {duration:?} each", timed.runs.get());
     let crowd = Crowd::of(8, Keys::One);
     let entrants = Entrant::all();
-    let mut spreads = vec![Vec::new(); entrants.len()];
-    for _ in 0..timed.runs.get() {
-        for (entrant, spreads) in entrants.iter().zip(&mut spreads) {
-            spreads.push(entrant.run(&crowd, Pass::Count, duration).spread());
-        }
+    let spreads = timed.runs.alternate(&entrants, |entrant| Ok(entrant.run(&crowd, Pass::Count, duration).spread()))?;
+    for (entrant, spreads) in entrants.iter().zip(spreads) {
+        print(suite, entrant.contender, 8, "max/min acquisitions", spreads);
     }
-    let of = |(entrant, spreads): (&Entrant, _)| line(suite, entrant.contender, 8, "max/min acquisitions", spreads);
-    entrants.iter().zip(spreads).map(of).collect()
+    Ok(())
 }
 
-fn hand_overs(timed: TimedRuns) -> Vec<Measurement> {
+fn hand_overs(timed: TimedRuns) {
     let suite = Part::HandOver.name();
     eprintln!("{suite}: {} runs of {HAND_OVERS} times each", timed.runs.get());
     let mut medians: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
@@ -228,16 +210,16 @@ fn hand_overs(timed: TimedRuns) -> Vec<Measurement> {
             medians.entry(subject).or_default().push(median);
         }
     }
-    let of = |(subject, values)| {
+    for (subject, values) in medians {
         Measurement::of(suite, subject, json!({ "calls": Calls::Blocking.name() }), "median nanoseconds", values)
-    };
-    medians.into_iter().map(of).collect()
+            .print();
+    }
 }
 
-fn memory() -> Result<Vec<Measurement>> {
+fn memory() -> Result<()> {
     let suite = Part::Memory.name();
     eprintln!("{suite}: {HELD} locks of each subject");
-    let mut measured = Vec::new();
+
     for table in 0..Hold::TABLES {
         let held: Held = child::run(child::helper("held-locks")?.args(Hold { table, locks: HELD }.arguments()), &[])?;
         let each = |bytes: usize| vec![bytes as f64 / HELD as f64];
@@ -246,10 +228,10 @@ fn memory() -> Result<Vec<Measurement>> {
             ("bytes/held lock at the most, while it grew", each(held.peak)),
             ("bytes of a guard", vec![held.guard as f64]),
         ] {
-            measured.push(Measurement::of(suite, &held.subject, json!({ "locks": HELD }), metric, values));
+            Measurement::of(suite, &held.subject, json!({ "locks": HELD }), metric, values).print();
         }
     }
-    Ok(measured)
+    Ok(())
 }
 
 /// Runs a contender's work, and ends this process if that hangs, since a blocked worker cannot be stopped.
@@ -269,9 +251,9 @@ fn exit_if_stuck<T>(contender: Contender, work: impl FnOnce() -> T) -> T {
     })
 }
 
-fn line(suite: &str, contender: Contender, threads: usize, metric: &str, values: Vec<f64>) -> Measurement {
+fn print(suite: &str, contender: Contender, threads: usize, metric: &str, values: Vec<f64>) {
     let params = json!({ "calls": contender.calls.name(), "threads": threads });
-    Measurement::of(suite, contender.name, params, metric, values)
+    Measurement::of(suite, contender.name, params, metric, values).print();
 }
 
 /// The numbers of workers.
@@ -290,7 +272,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 const QUANTILES: [(&str, f64); 3] = [("p50 nanoseconds", 0.5), ("p99 nanoseconds", 0.99), ("p99.9 nanoseconds", 0.999)];
 
 /// Number of runs that measure latency.
-const TIMED_RUNS: usize = 3;
+const TIMED_RUNS: Runs = Runs { runs: NonZeroUsize::new(3).unwrap() };
 
 /// Number of hand-overs in a run.
 const HAND_OVERS: u64 = 200;

@@ -76,8 +76,8 @@ fn judge(
     earlier: &Group<'_>,
     is_same_machine: bool,
 ) -> Option<(Verdict, String)> {
-    let before = earlier.find(groups::name(now))?;
-    match (groups::is_stopped(before), groups::is_stopped(now)) {
+    let before = earlier.find(&now.subject)?;
+    match (before.stopped.is_some(), now.stopped.is_some()) {
         (false, true) => return Some((Verdict::Regression, "it finished before, and was stopped now".to_owned())),
         (true, false) => return Some((Verdict::Improvement, "it was stopped before, and finished now".to_owned())),
         (true, true) => return None,

@@ -15,7 +15,7 @@ pub fn of(measurements: &[Measurement]) -> Vec<Group<'_>> {
     for measurement in measurements {
         let repetition = groups.iter().filter(|group| group.is_case_of(measurement)).count();
         let has_room =
-            |group: &&mut Group<'_>| group.is_case_of(measurement) && group.find(name(measurement)).is_none();
+            |group: &&mut Group<'_>| group.is_case_of(measurement) && group.find(&measurement.subject).is_none();
         match groups.iter_mut().find(has_room) {
             Some(group) => group.members.push(measurement),
             None => groups.push(Group { members: vec![measurement], repetition }),
@@ -40,7 +40,7 @@ impl<'a> Group<'a> {
     }
 
     pub fn find(&self, subject: &str) -> Option<&'a Measurement> {
-        self.members.iter().copied().find(|member| name(member) == subject)
+        self.members.iter().copied().find(|member| member.subject == subject)
     }
 
     /// Returns the subject to which ratios refer: the default search of a test, or else the plain `proofmark`, or else
@@ -53,14 +53,14 @@ impl<'a> Group<'a> {
     /// Returns the peers that finished, the best one first.
     pub fn peers(&self) -> Vec<&'a Measurement> {
         let mut peers = self.members.clone();
-        peers.retain(|member| !is_ours(member) && !is_stopped(member));
+        peers.retain(|member| !is_ours(member) && member.stopped.is_none());
         peers.sort_by(|one, other| Cost::of(one).median.total_cmp(&Cost::of(other).median));
         peers
     }
 
     /// Returns our main subject and the best peer, if both have finished.
     pub fn rivals(&self) -> Option<(&'a Measurement, &'a Measurement)> {
-        let ours = self.main().filter(|ours| !is_stopped(ours))?;
+        let ours = self.main().filter(|ours| ours.stopped.is_none())?;
         Some((ours, *self.peers().first()?))
     }
 
@@ -133,16 +133,5 @@ pub fn is_ours(measurement: &Measurement) -> bool {
     measurement.subject.starts_with(OURS)
 }
 
-/// Returns whether the subject reached a limit before it finished.
-pub fn is_stopped(measurement: &Measurement) -> bool {
-    measurement.subject.contains(STOPPED)
-}
-
-/// Returns the subject without the note that it was stopped.
-pub fn name(measurement: &Measurement) -> &str {
-    measurement.subject.split_once(STOPPED).map_or(&measurement.subject, |(name, _)| name)
-}
-
 const OURS: &str = "proofmark";
 const OURS_AS_A_TEST: &str = "proofmark, as a test";
-const STOPPED: &str = ", stopped";

@@ -11,15 +11,15 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// The reason why a suite did not finish.
-pub struct Failure {
-    pub error: anyhow::Error,
-    /// Whether the suite has refused its arguments.
-    pub is_usage: bool,
+pub enum Failure {
+    /// The suite has refused its arguments.
+    Usage(anyhow::Error),
+    Other(anyhow::Error),
 }
 
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
-        Self { error, is_usage: false }
+        Self::Other(error)
     }
 }
 
@@ -60,10 +60,11 @@ impl Launcher<'_> {
             }
         }
         let status = child.wait().context("cannot wait for cargo")?;
-        if !status.success() {
-            return Err(Failure { error: anyhow!("{status}"), is_usage: status.code() == Some(2) });
+        match status.code() {
+            Some(0) => Ok(received?),
+            Some(2) => Err(Failure::Usage(anyhow!("{status}"))),
+            _ => Err(Failure::Other(anyhow!("{status}"))),
         }
-        Ok(received?)
     }
 
     /// Returns the reason to skip the suite, if a need is not met.

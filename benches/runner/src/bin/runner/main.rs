@@ -118,9 +118,9 @@ fn measure(chosen: &[&Suite], options: &Options, directory: &Path) -> Result<(Ru
             recording.add(Line::Skipped(Skipped::new(suite.name, "the run was interrupted in this suite")))?;
             return Ok((recording.run, INTERRUPTED));
         }
-        if let Err(Failure { error, is_usage }) = outcome {
+        if let Err(failure @ (Failure::Usage(error) | Failure::Other(error))) = &outcome {
             recording.add(Line::Skipped(Skipped::new(suite.name, &format!("it failed: {error:#}"))))?;
-            code = code.max(if is_usage { USAGE } else { FAILED });
+            code = code.max(if matches!(failure, Failure::Usage(_)) { USAGE } else { FAILED });
         }
     }
     Ok((recording.run, code))

@@ -41,7 +41,7 @@ struct Dot {
 }
 
 struct Bar<'a> {
-    subject: &'a str,
+    subject: String,
     is_ours: bool,
     /// The lowest run, the median and the highest run, in percent of the chart's width.
     extent: [f64; 3],
@@ -77,7 +77,7 @@ fn bar<'a>(group: &Group<'a>, member: &'a Measurement, change: Option<&'a Change
     let ours = group.main().filter(|_| !groups::is_ours(member));
     let lead = ours.and_then(|ours| groups::lead(ours, member));
     Bar {
-        subject: &member.subject,
+        subject: member.label(),
         is_ours: groups::is_ours(member),
         extent: [member.low, member.median, member.high].map(|value| (value / group.scale() * 1e3).round() / 10.0),
         median: figure(member.median),

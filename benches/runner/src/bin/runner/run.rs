@@ -57,8 +57,13 @@ impl Line {
         if line.get("skipped").is_some() {
             return Ok(Self::Skipped(serde_json::from_value(line)?));
         }
-        let measurement @ Measurement { median, low, high, .. } = serde_json::from_value(line)?;
+        let mut measurement: Measurement = serde_json::from_value(line)?;
+        let Measurement { median, low, high, .. } = measurement;
         ensure!(0.0 <= low && low <= median && median <= high, "expected 0 <= low <= median <= high");
+        // Older runs have the note in the subject.
+        if let Some(at) = measurement.subject.find(", stopped") {
+            measurement.stopped = Some(measurement.subject.split_off(at)[", ".len()..].to_owned());
+        }
         Ok(Self::Measurement(measurement))
     }
 }

@@ -9,16 +9,16 @@ use std::collections::BTreeMap;
 
 #[derive(Template)]
 #[template(path = "scaling.svg")]
-struct Image<'a> {
-    panels: Vec<Panel<'a>>,
+struct Image {
+    panels: Vec<Panel>,
 }
 
 /// A chart with logarithmic axes. Positions are in percent of an axis.
-struct Panel<'a> {
+struct Panel {
     title: String,
     threads: Vec<Tick>,
     rates: Vec<Tick>,
-    lines: Vec<Line<'a>>,
+    lines: Vec<Line>,
 }
 
 struct Tick {
@@ -26,8 +26,8 @@ struct Tick {
     label: String,
 }
 
-struct Line<'a> {
-    subject: &'a str,
+struct Line {
+    subject: String,
     is_ours: bool,
     points: Vec<[f64; 2]>,
 }
@@ -51,7 +51,7 @@ pub fn render(measurements: &[Measurement]) -> Option<Result<String>> {
     Some(Image { panels }.render().map_err(Into::into))
 }
 
-fn panel<'a>(title: String, by_threads: &BTreeMap<u64, Group<'a>>) -> Panel<'a> {
+fn panel(title: String, by_threads: &BTreeMap<u64, Group<'_>>) -> Panel {
     let counts: Vec<_> = by_threads.keys().map(|&count| count as f64).collect();
     let medians = || by_threads.values().flat_map(|group| &group.members).map(|member| member.median);
     // The axis of rates runs between powers of ten.
@@ -62,14 +62,14 @@ fn panel<'a>(title: String, by_threads: &BTreeMap<u64, Group<'a>>) -> Panel<'a> 
     let x = |count| position(count, counts[0], counts[counts.len() - 1]);
     let y = |rate| 100.0 - position(rate, lowest, highest);
 
-    let mut lines: Vec<Line<'a>> = Vec::new();
+    let mut lines: Vec<Line> = Vec::new();
     for (&count, group) in counts.iter().zip(by_threads.values()) {
         for &member in &group.members {
             let point = [x(count), y(member.median)];
-            if let Some(line) = lines.iter_mut().find(|line| line.subject == member.subject) {
+            if let Some(line) = lines.iter_mut().find(|line| line.subject == member.label()) {
                 line.points.push(point);
             } else {
-                lines.push(Line { subject: &member.subject, is_ours: groups::is_ours(member), points: vec![point] });
+                lines.push(Line { subject: member.label(), is_ours: groups::is_ours(member), points: vec![point] });
             }
         }
     }

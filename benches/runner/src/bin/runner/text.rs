@@ -11,12 +11,12 @@ pub fn table(measurements: &[Measurement]) -> String {
     let mut text = String::new();
     for group in groups::of(measurements) {
         let _ = writeln!(text, "{}: {}", group.title(), group.direction());
-        let width = group.members.iter().map(|member| member.subject.chars().count()).max().unwrap_or(0);
+        let width = group.members.iter().map(|member| member.label().chars().count()).max().unwrap_or(0);
         for member in &group.members {
             let length = member.median / group.scale() * f64::from(BAR);
             let bar: String = (1..=BAR).map(|at| if length + 0.5 >= f64::from(at) { '#' } else { ' ' }).collect();
             let [median, low, high] = [member.median, member.low, member.high].map(figure);
-            let (subject, ratio) = (&member.subject, ratio(&group, member).unwrap_or_default());
+            let (subject, ratio) = (member.label(), ratio(&group, member).unwrap_or_default());
             let _ = writeln!(text, "  {subject:width$}  {bar}  {median:>10}  {low} to {high}{ratio}");
         }
     }
@@ -30,7 +30,7 @@ pub fn markdown(measurements: &[Measurement]) -> String {
         let _ = writeln!(text, "| {} | median | range | ratio |\n| --- | --- | --- | --- |", group.title());
         for member in &group.members {
             // Markdown would take angle brackets for HTML.
-            let subject = member.subject.replace('<', r"\<");
+            let subject = member.label().replace('<', r"\<");
             let [median, low, high] = [member.median, member.low, member.high].map(figure);
             let ratio = ratio(&group, member).unwrap_or_default();
             let _ = writeln!(text, "| {subject} | {median} | {low} to {high} | {} |", ratio.trim_start());
