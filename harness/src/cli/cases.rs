@@ -4,7 +4,7 @@ use super::conform::{Planned, show_field, style_of};
 use super::depth::Depth;
 use super::output::{DOUBT, FAINT, Output, plain};
 use super::session::Session;
-use super::{CommandResult, Failure, exit, guarded, interrupt};
+use super::{CommandResult, Failure, guarded, interrupt};
 use crate::report::format::{self, count, duration, interleavings, plural};
 use proofmark_conform::interleave::{self, CaseResult, CaseResults, HistorySelector, RUN_CASE, Runner};
 use proofmark_conform::outcome::{ConformVerdict, Conformance};

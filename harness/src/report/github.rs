@@ -91,7 +91,7 @@ impl Severity {
             ConformVerdict::Violated => Self::Safety,
             ConformVerdict::Diverged => Self::Divergence,
             ConformVerdict::Incomplete => Self::Incomplete,
-            ConformVerdict::Vacuous | ConformVerdict::Ok => Self::Vacuous,
+            _ => Self::Vacuous,
         }
     }
 

@@ -86,7 +86,7 @@ impl From<ConformVerdict> for Tone {
             ConformVerdict::Ok => Self::Good,
             ConformVerdict::Vacuous => Self::Void,
             ConformVerdict::Incomplete => Self::Open,
-            ConformVerdict::Violated | ConformVerdict::Diverged => Self::Bad,
+            _ => Self::Bad,
         }
     }
 }

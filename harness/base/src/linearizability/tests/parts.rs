@@ -191,11 +191,11 @@ fn asks() -> impl Strategy<Value = (Ask, Done)> {
 }
 
 /// Checks that the verdict by parts equals that on the whole, and that its evidence is valid for the whole.
-fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Response>) -> Result<(), TestCaseError> {
-    let by_parts = linearize(&spec, history, BUDGET);
-    match (&by_parts, linearize(&Whole(&spec), history, BUDGET)) {
+fn agrees_in_parts<S: Sequential>(spec: &S, history: &History<S::Operation, S::Response>) -> Result<(), TestCaseError> {
+    let by_parts = linearize(spec, history, BUDGET);
+    match (&by_parts, linearize(&Whole(spec), history, BUDGET)) {
         (Linearizability::Linearizable(order), Linearizability::Linearizable(_)) => {
-            prop_assert!(allows(&spec, history, order));
+            prop_assert!(allows(spec, history, order));
         }
         (Linearizability::NotLinearizable { stuck }, Linearizability::NotLinearizable { .. }) => {
             let part = |id: &OperationId| spec.part(&history.operations[id.0].input);
@@ -215,12 +215,12 @@ fn agrees_in_parts<S: Sequential>(spec: S, history: &History<S::Operation, S::Re
 proptest! {
     #[test]
     fn registers_are_judged_by_parts_as_a_whole(history in histories(accesses_by_key(), 24)) {
-        agrees_in_parts(Registers, &history)?;
+        agrees_in_parts(&Registers, &history)?;
     }
 
     #[test]
     fn locks_are_judged_by_parts_as_a_whole(history in histories(asks(), 12)) {
-        agrees_in_parts(Locks, &history)?;
+        agrees_in_parts(&Locks, &history)?;
     }
 
     #[test]
