@@ -103,6 +103,7 @@ fn nodes(bug: Option<Bug>, stores_decision: bool) -> Nodes<Node, Disk> {
             id: start.id,
             acceptors: start.nodes,
             bug,
+            stores_decision,
             rng: fastrand::Rng::with_seed(start.seed),
             disk: *disk,
             wanted: None,
@@ -155,6 +156,8 @@ struct Node {
     id: usize,
     acceptors: usize,
     bug: Option<Bug>,
+    /// Whether the decision survives a crash, and answers later ballots.
+    stores_decision: bool,
     rng: fastrand::Rng,
     disk: Disk,
     wanted: Option<u64>,
@@ -197,7 +200,10 @@ impl Node {
     fn receive(&mut self, from: usize, message: Message) {
         let quorum = self.acceptors / 2 + 1 + usize::from(self.bug == Some(Bug::LargeQuorum));
         match message {
-            Message::Ask | Message::Prepare(_) if let Some(value) = self.disk.decided => {
+            Message::Ask | Message::Prepare(_)
+                if self.stores_decision
+                    && let Some(value) = self.disk.decided =>
+            {
                 self.outbox.push((from, Message::Decided(value)));
             }
             Message::Prepare(ballot) | Message::Accept((ballot, _)) if ballot < self.disk.promised => {
