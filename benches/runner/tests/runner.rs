@@ -120,7 +120,8 @@ fn a_stopped_peer_is_no_yardstick_and_being_stopped_is_a_regression() {
     // Those runs have the older format, with the note in the subject.
     let stopped =
         Measurement::of("b", "proofmark", json!({ "threads": 2 }), "seconds", vec![1.0]).stopped(Some("stopped"));
-    let output = bench.compare(&run("proofmark", 120.0), &json!(stopped).to_string());
+    let now = saved("m", "seconds", &[]) + &json!(stopped).to_string();
+    let output = bench.compare(&run("proofmark", 120.0), &now);
     assert!(output.code == 32 && output.out.contains("proofmark, stopped "), "{}", output.out);
 }
 

@@ -2,7 +2,6 @@
 //! own, so that its peak memory is known. Both have the system's allocator, as a user's test does.
 
 mod cases;
-
 mod counters;
 mod ours;
 mod peer;
@@ -10,9 +9,8 @@ mod peer;
 use anyhow::{Result, ensure};
 use cases::{CASES, Case};
 use clap::{Parser, ValueEnum};
-use proofmark_bench_checkers::cost::Cost;
-
 use ours::Run;
+use proofmark_bench_checkers::cost::Cost;
 use proofmark_bench_checkers::in_own_process;
 use proofmark_bench_runner::options::{Parts, Runs, name};
 use proofmark_bench_runner::{Better, Measurement, Skipped, json, print_line};

@@ -219,7 +219,6 @@ fn hand_overs(timed: TimedRuns) {
 fn memory() -> Result<()> {
     let suite = Part::Memory.name();
     eprintln!("{suite}: {HELD} locks of each subject");
-
     for table in 0..Hold::TABLES {
         let held: Held = child::run(child::helper("held-locks")?.args(Hold { table, locks: HELD }.arguments()), &[])?;
         let each = |bytes: usize| vec![bytes as f64 / HELD as f64];

@@ -56,7 +56,7 @@ pub fn summary(run: &Run, comparison: Option<&Comparison<'_>>) -> String {
         let _ = writeln!(text, "Skipped or incomplete: {}", incomplete.join(", "));
     }
     for Change { now, title, evidence, .. } in comparison.into_iter().flat_map(Comparison::regressions) {
-        let _ = writeln!(text, "Regression in {title}: {}: {evidence}", now.subject);
+        let _ = writeln!(text, "Regression in {title}: {}: {evidence}", now.label());
     }
     text + &comparison.map_or_else(|| NO_BASELINE.to_owned(), Comparison::summary) + "\n"
 }
