@@ -285,7 +285,7 @@ fn refuse_omission(omitted: &str, claims: &Claims<AnyModel>) -> Result<(), Strin
     let Some(claim) = claims.list.iter().find(|claim| claim.formula.needs_graph()) else { return Ok(()) };
     Err(format!(
         "`{}` is a liveness property, which cannot be checked while Hash omits {omitted} and == does not: make \
-         PartialEq omit the same and remove the declaration, or use --exact",
+         PartialEq omit the same and remove the declaration, or use --exact or `Config::exact`",
         claim.name
     ))
 }

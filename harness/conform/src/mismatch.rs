@@ -14,6 +14,9 @@ use std::fmt;
 pub struct FoundDivergence {
     /// Location: a bound, a seed, or a line of a trace.
     pub at: String,
+    /// The number of that line, if it is in a trace.
+    #[serde(skip)]
+    pub line: Option<usize>,
     /// The seed of the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,

@@ -135,7 +135,8 @@ fn distrust(outcome: &mut Outcome) {
         }
     }
     outcome.cut = Some(Cut::States(outcome.distinct));
-    let why = "the breadth-first search has taken different states for one; try --exact, and no --symmetry";
+    let why = "the breadth-first search has taken different states for one; try --exact or `Config::exact`, \
+               without symmetry";
     outcome.comparison.unresolved = Some(why.to_owned());
 }
 

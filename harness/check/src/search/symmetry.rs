@@ -21,8 +21,8 @@ use std::mem::swap;
 /// Refuses symmetry reduction for a model without a symmetry, and for liveness properties.
 pub(crate) fn refuse_unsound(model: &AnyModel, claims: &Claims<AnyModel>) -> Result<(), String> {
     if model.init_states().iter().any(|state| model.canonical(state).is_none()) {
-        return Err("the model has no symmetry with these constants: leave out --symmetry, or declare one with \
-                    `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
+        return Err("the model has no symmetry with these constants: leave out --symmetry or `Config::symmetry`, or \
+                    declare one with `Adapted::symmetric`, `Actors::symmetric` or `Describe::canonical`"
             .into());
     }
     let liveness: Vec<_> = claims.list.iter().filter(|claim| claim.formula.needs_graph()).map(|c| c.name).collect();
@@ -30,7 +30,8 @@ pub(crate) fn refuse_unsound(model: &AnyModel, claims: &Claims<AnyModel>) -> Res
         return Ok(());
     }
     Err(format!(
-        "--symmetry is not sound for liveness properties ({}): leave it out, or choose a bound without them",
+        "symmetry is not sound for liveness properties ({}): leave out --symmetry or `Config::symmetry`, or choose a \
+         bound without them",
         liveness.join(", ")
     ))
 }

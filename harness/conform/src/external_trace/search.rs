@@ -164,6 +164,7 @@ impl<'a> Attempt<'a> {
             found.verdict = failure.verdict;
             found.divergence = Some(FoundDivergence {
                 at: failure.place.in_inputs(inputs),
+                line: Some(failure.place.line),
                 evidence: event.action().unwrap_or("state").to_owned(),
                 mismatch: Mismatch::Nearest(failure.nearest.iter().cloned().collect()),
                 events: explained,

@@ -9,7 +9,7 @@ use proofmark_check::source_location::Place;
 use proofmark_check::verdict::{CheckRequest, Judgement};
 use proofmark_check::{Options, Outcome, Traversal, panics};
 use proofmark_vocabulary::Constants;
-use std::fmt::{Display, Write as _};
+use std::fmt::Display;
 use std::panic::resume_unwind;
 use std::sync::Mutex;
 
@@ -28,7 +28,7 @@ impl ModelCheck<'_> {
     /// Searches the model, and returns the verdict.
     pub(crate) fn judge(&self, options: &Options, expected: &[String]) -> Result<Judgement, String> {
         let options = Options { tolerated: expected.to_vec(), ..options.clone() };
-        let outcome = (self.search)(&options).map_err(with_method_names)?;
+        let outcome = (self.search)(&options)?;
         refuse_unknown_properties(expected, &outcome)?;
 
         let stated = |name: &str, kind: &str| Some(Place::of(self.file, name, kind)).filter(|at| at.line.is_some());
@@ -74,7 +74,7 @@ pub fn judge(name: &str, mut options: Options, search: &Search<'_, Judgement>) -
 pub(crate) fn print_reservations(name: &str, judgement: &Judgement) {
     let Judgement { comparison, traversal, .. } = judgement;
     if comparison.has_warning() {
-        eprintln!("warning: {name}: {}", with_method_names(comparison.lines().join("\n  ")));
+        eprintln!("warning: {name}: {}", comparison.lines().join("\n  "));
     }
     if *traversal != Traversal::DepthFirst
         && let Some(remark) = traversal.remark()
@@ -103,16 +103,6 @@ pub fn in_turn<T, E: Display>(name: &str, work: impl FnOnce() -> Result<T, E>) -
         // The panic hook has printed the message already.
         Err(message) => resume_unwind(Box::new(format!("while checking {name}: {message}"))),
     }
-}
-
-/// Adds the method of `Config` for each option of the command line that a message of the checker names.
-fn with_method_names(mut message: String) -> String {
-    for option in ["symmetry", "exact"] {
-        if message.contains(&format!("--{option}")) {
-            let _ = write!(message, "\nIn a test, --{option} is `Config::{option}`.");
-        }
-    }
-    message
 }
 
 fn refuse_unknown_properties(expected: &[String], outcome: &Outcome) -> Result<(), String> {

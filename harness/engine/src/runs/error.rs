@@ -9,20 +9,25 @@ pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 /// Any error, with the place of the `?` that has returned it.
 ///
 /// Every type that implements `Debug` converts into it. For that reason, it cannot implement `Debug` itself.
+#[derive(Clone)]
 pub struct Error {
-    text: String,
-    place: &'static Location<'static>,
+    pub(super) text: String,
+    /// Absent if crash points have made the error from another failure.
+    pub(super) place: Option<&'static Location<'static>>,
 }
 
 impl<E: Debug> From<E> for Error {
     #[track_caller]
     fn from(error: E) -> Self {
-        Self { text: format!("{error:?}"), place: Location::caller() }
+        Self { text: format!("{error:?}"), place: Some(Location::caller()) }
     }
 }
 
 impl Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({})", self.text, self.place)
+        match self.place {
+            Some(place) => write!(f, "{} ({place})", self.text),
+            None => f.write_str(&self.text),
+        }
     }
 }

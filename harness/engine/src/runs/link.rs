@@ -94,7 +94,6 @@ pub use inbox::is_channel_error;
 pub use incarnation::{Ended, Incarnation, RandomActions, RecoveringLink, Start};
 pub use options::Options;
 pub use outcome::{Outcome, Path};
-pub use page::place_at_end;
 pub use pin::Replay;
 pub use progress::RunsProgress;
 pub use record::{Fatal, FatalKind, Pace};

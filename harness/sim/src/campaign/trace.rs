@@ -97,8 +97,7 @@ fn check(
         _ => {}
     }
     let mut failure = Failure::new(Rule::Trace, format!("The model {name} does not allow `{event}`: {reason}"));
-    let line = divergence.at.rsplit(':').next().and_then(|line| line.parse::<usize>().ok());
-    failure.event = line.and_then(|line| indices.get(line.checked_sub(1)?).copied());
+    failure.event = divergence.line.and_then(|line| indices.get(line.checked_sub(1)?).copied());
     let page = followed.beside.and_then(|beside| proofmark_export::trace_page(&followed.found, FILE, beside).ok());
     checked.files.extend(page.map(|page| ("trace.html", page)));
     Err(failure)

@@ -5,7 +5,7 @@ use super::failure::Failure;
 use super::host::Recording;
 use super::report;
 use proofmark_check::text::abridge;
-use proofmark_engine::internal::link::{Link, Stage, Symptom, place_at_end};
+use proofmark_engine::internal::link::{Link, Stage, Symptom};
 use proofmark_engine::internal::page::{Fault, Page, Scene, Section, Step, Value};
 use proofmark_vocabulary::Describe;
 
@@ -68,7 +68,7 @@ pub(super) fn describe(link: &Link, failure: &Failure, events: &[Event], advice:
         title: link.name().to_owned(),
         rule: report::headline(failure),
         explanation: details.join("\n"),
-        stated: symptom.details.iter().find_map(|line| place_at_end(line)),
+        stated: symptom.place.clone(),
         steps,
         sections: sections.collect(),
         ..Page::default()

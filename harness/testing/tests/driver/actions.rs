@@ -234,6 +234,8 @@ fn an_error_of_the_test_is_told_from_a_refusal() {
     assert!(message.contains(r#"as in `.refuses_with("full")`"#), "{message}");
     fails_with(replying(Ok("")).refuses_with("full"), "Log diverges: the code returns an error in Append");
 
+    // The name of this file is a part of the error's place, but not of the error.
+    fails_with(replying(Ok("")).refuses_with("actions"), "Log diverges: the code returns an error in Append");
     assert!(gaps(replying(Ok("")).refuses_with("ParseIntError")).is_empty());
     assert!(replying(Err("full")).refuses_with("full").refuses_with("closed").assert_ok().refused >= 2);
 }

@@ -169,7 +169,7 @@ fn possible_cause_in_test(code: &Code, cause: &Cause) -> Option<&'static str> {
             looks_equal.then_some(SAME_TEXT)
         }
         Cause::Panic(panic) if has_runtime && panic.text.contains("from within a runtime") => Some(BLOCKING_CALL),
-        Cause::Error(text) if has_runtime && text.contains("Elapsed(") => Some(PAUSED_CLOCK),
+        Cause::Error(error) if has_runtime && error.text.contains("Elapsed(") => Some(PAUSED_CLOCK),
         _ => None,
     }
 }

@@ -21,6 +21,7 @@ use super::stepper::{Stepper, yield_to_tasks};
 use super::symptom::Symptom;
 use super::transcript::GENERATED_ADVICE;
 use super::{Link, Outcome, Path, panics};
+use crate::runs::error::Error;
 use fastrand::Rng;
 use proofmark_check::{AnyAction, AnyState};
 use settling::Undo;
@@ -194,7 +195,7 @@ impl RecoveringLink {
     /// Returns a failure for [`pin_file`](crate::driver::Driver::pin_file). `ended` is the result of the path.
     pub fn divergence(&self, path: &Path, ended: &Ended, symptom: &Symptom, headline: String) -> Divergence {
         let initial = self.context.graph.states().iter().position(|state| *state == path.initial).unwrap_or(0);
-        let cause = Some(Cause::Error(symptom.details.join("\n")));
+        let cause = Some(Cause::Error(Error { text: symptom.details.join("\n"), place: None }));
         let record = Record { initial: initial as StateId, cause, ..ended.record.clone() };
 
         let mut divergence = Divergence::new(&self.context.graph, &self.context.code, &record);

@@ -2,14 +2,13 @@
 
 use super::divergence::Divergence;
 use super::transcript::{Failure, Rule, TranscriptStep};
-use crate::report::page::{Compared, Page, Place, Scene, Section, Step, Value};
-use proofmark_base::panic_text::line_in;
+use crate::report::page::{Compared, Page, Scene, Section, Step, Value};
 use proofmark_check::internal::OMITTED_STATE;
 
 impl Divergence {
     /// Describes the run for its page.
     pub(super) fn page(&self, name: &str) -> Page {
-        let Failure { headline, message, allowed, more_allowed, backtrace, .. } = &self.failure;
+        let Failure { headline, message, place, allowed, more_allowed, backtrace, .. } = &self.failure;
         let start = proofmark_check::Step { action: None, kind: None, state: self.transcript.initial.clone() };
         let sent = self.transcript.initial_messages.clone();
         let mut steps = vec![Step { scene: Scene { sent, ..Scene::default() }, ..Step::from(&start) }];
@@ -35,7 +34,7 @@ impl Divergence {
             title: name.to_owned(),
             rule: headline.clone(),
             explanation: message.clone().unwrap_or_default(),
-            stated: message.as_deref().and_then(place_at_end),
+            stated: place.clone(),
             lanes: self.transcript.processes.clone(),
             steps,
             sections,
@@ -83,13 +82,6 @@ fn add_request(steps: &mut Vec<Step>, request: &TranscriptStep) {
         expected: Vec::new(),
     });
     steps.last_mut().expect("a run has its start").compared.extend(compared);
-}
-
-/// Returns the place with which the text of a panic or an error ends, as in `too late (src/log.rs:12:5)`.
-pub fn place_at_end(message: &str) -> Option<Place> {
-    let (_, place) = message.trim_end().strip_suffix(')')?.rsplit_once(" (")?;
-    let (file, line) = line_in(place)?;
-    Some(Place { file: file.to_owned(), line: Some(line) })
 }
 
 /// Number of the differing fields that a page lists. A section has the code's whole value.

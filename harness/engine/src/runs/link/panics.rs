@@ -44,7 +44,7 @@ pub(super) async fn call<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Resul
             Ok(Poll::Pending) if inbox.has_failed() => {
                 inbox.take_caught().map_or(Poll::Pending, |cause| Poll::Ready(Err(cause)))
             }
-            Ok(poll) => poll.map_err(|error| Cause::Error(error.to_string())),
+            Ok(poll) => poll.map_err(Cause::Error),
             Err(payload) => Poll::Ready(Err(Cause::Panic(inbox.take_unwound(&*payload)))),
         }
     })

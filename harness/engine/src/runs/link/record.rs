@@ -1,6 +1,9 @@
 //! The record of a run. It has all that a report needs, so another thread can report a run that hangs.
 
 use super::graph::{EdgeId, StateId};
+use crate::report::page::Place;
+use crate::runs::error::Error;
+use proofmark_base::panic_text::line_in;
 use proofmark_check::text::abridge;
 use proofmark_check::{AnyAction, AnyModel, AnyState};
 use proofmark_vocabulary::Model;
@@ -108,7 +111,7 @@ pub(super) enum Call {
 #[derive(Clone)]
 pub(super) enum Cause {
     Differs(Mismatch),
-    Error(String),
+    Error(Error),
     Panic(Panicked),
     Hang(Duration),
     Fatal(Fatal),
@@ -120,6 +123,18 @@ pub(super) enum Cause {
     BeyondBoundary(Box<Cause>),
     /// Internal steps lead to more states than a run can follow.
     TooManyStates,
+}
+
+impl Cause {
+    /// Returns the line that has panicked, or that has returned the error.
+    pub(super) fn place(&self) -> Option<Place> {
+        let (file, line) = match self {
+            Self::Error(error) => error.place.map(|place| (place.file(), place.line() as usize))?,
+            Self::Panic(panic) => line_in(panic.place.as_deref()?)?,
+            _ => return None,
+        };
+        Some(Place { file: file.to_owned(), line: Some(line) })
+    }
 }
 
 /// A panic that has failed a run.

@@ -3,6 +3,7 @@
 //! `perform` returns the errors of the test's own code too. If the code wrongly accepts an action, and the test then
 //! fails to decode the reply, that looks like a refusal. So the test must name the code's errors.
 
+use crate::runs::error::Error;
 use proofmark_base::lock;
 use proofmark_check::text::abridge;
 use std::collections::BTreeSet;
@@ -18,18 +19,19 @@ pub(crate) struct Refusals {
 }
 
 impl Refusals {
-    /// Returns whether a run can go on after this error for a forbidden action.
-    pub(super) fn include(&self, error: &str) -> bool {
-        self.expected.is_empty() || self.expected.iter().any(|part| error.contains(part))
+    /// Returns whether a run can go on after this error for a forbidden action. The place of the error does not count,
+    /// since the name of a file may contain any word.
+    pub(super) fn include(&self, error: &Error) -> bool {
+        self.expected.is_empty() || self.expected.iter().any(|part| error.text.contains(part))
     }
 
     /// Notes an error after which a run has gone on.
-    pub(super) fn note(&self, error: &str) {
+    pub(super) fn note(&self, error: &Error) {
         // A simulated machine must not wait for another one.
         if self.expected.is_empty()
             && let Ok(mut unnamed) = self.unnamed.try_lock()
         {
-            unnamed.insert(abridge(error, MAX_CHARACTERS));
+            unnamed.insert(abridge(&error.to_string(), MAX_CHARACTERS));
             if unnamed.len() > MAX_ERRORS {
                 unnamed.pop_last();
             }

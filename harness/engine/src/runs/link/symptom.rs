@@ -2,7 +2,7 @@
 
 use super::record::{Cause, Fatal, FatalKind, Mismatch, Panicked};
 use super::transcript::{RUNTIME_ADVICE, Rule, differences, name_of, on_one_line};
-use crate::report::page::{Compared, Value, value_of};
+use crate::report::page::{Compared, Place, Value, value_of};
 use proofmark_check::AnyState;
 use proofmark_check::internal::debug_line;
 use proofmark_check::text::{duration, plural};
@@ -17,6 +17,8 @@ pub struct Symptom {
     pub summary: String,
     /// The lines of the error, or the values that differ.
     pub details: Vec<String>,
+    /// The line of the error or panic.
+    pub place: Option<Place>,
     /// The values that differ, for a page.
     pub compared: Option<Compared>,
 }
@@ -38,7 +40,13 @@ impl Symptom {
     /// Returns the symptom of a panic with which tokio asks for a runtime.
     pub(super) fn missing_runtime(panic: &str) -> Self {
         let details = panic.lines().take(1).chain(RUNTIME_ADVICE.lines()).map(str::to_owned).collect();
-        Self { rule: Rule::Undecided, summary: "the code needs a tokio runtime".to_owned(), details, compared: None }
+        Self {
+            rule: Rule::Undecided,
+            summary: "the code needs a tokio runtime".to_owned(),
+            details,
+            place: None,
+            compared: None,
+        }
     }
 
     /// Returns the symptom of a call that has ended its process.
@@ -54,6 +62,7 @@ impl Symptom {
             rule,
             summary: summary.to_owned(),
             details: details.lines().map(str::to_owned).collect(),
+            place: cause.place(),
             compared: None,
         };
         match cause {
@@ -64,7 +73,7 @@ impl Symptom {
                 let details = compare(mismatch, &values, states);
                 Self { compared: side_by_side(mismatch, &values), ..new(Rule::Agreement, &summary, &details) }
             }
-            Cause::Error(text) => new(Rule::NoError, "the code returns an error", text),
+            Cause::Error(error) => new(Rule::NoError, "the code returns an error", &error.to_string()),
             Cause::Panic(panic) => new(Rule::NoPanic, "the code panics", &panic.text),
             Cause::Hang(timeout) => {
                 let limit = duration(timeout.as_secs_f64());

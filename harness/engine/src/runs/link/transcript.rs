@@ -5,6 +5,7 @@ use super::code::Code;
 use super::graph::Graph;
 use super::kinds::kind_name;
 use super::record::{Call, Cause, Manner, Mismatch, MoveId, Panicked, Record};
+use crate::report::page::Place;
 use proofmark_check::internal::{OMITTED_STATE, debug_line};
 use proofmark_check::text::{abridge, count, duration};
 use proofmark_check::{AnyState, Step, state_text};
@@ -52,6 +53,8 @@ pub struct Failure {
     pub headline: String,
     /// The text of an error or a panic, or advice.
     pub message: Option<String>,
+    /// The line of that error or panic.
+    pub(super) place: Option<Place>,
     /// The backtrace of a panic, if `RUST_BACKTRACE` asks for it.
     pub backtrace: Option<String>,
     /// The nearest of the states that a failed comparison has rejected.
@@ -197,6 +200,7 @@ pub(super) fn describe(graph: &Graph, code: &Code, record: &Record, cause: &Caus
         evidence: last.map_or_else(|| "create".to_owned(), |request| kind_name(&graph.model, request)),
         headline,
         message: message.map(str::to_owned),
+        place: cause.place(),
         backtrace: None,
         allowed: Vec::new(),
         more_allowed: 0,
@@ -212,7 +216,9 @@ pub(super) fn describe(graph: &Graph, code: &Code, record: &Record, cause: &Caus
             let message = failure.message.map_or_else(String::new, |message| message + "\n") + BOUNDARY_ADVICE;
             return (transcript, Failure { rule: Rule::Undecided, headline, message: Some(message), ..failure });
         }
-        Cause::Error(text) => new(Rule::NoError, format!("the code returns an error {when}"), Some(text)),
+        Cause::Error(error) => {
+            new(Rule::NoError, format!("the code returns an error {when}"), Some(&error.to_string()))
+        }
         Cause::Panic(Panicked { text, .. }) if code.lacks_runtime(text) => {
             let message = format!("{}\n{RUNTIME_ADVICE}", text.lines().next().unwrap_or_default());
             new(Rule::Undecided, format!("the code needs a tokio runtime {when}"), Some(&message))
