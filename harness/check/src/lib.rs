@@ -4,8 +4,8 @@
 //!
 //! The search is breadth first, level by level, on several threads, and finds exactly what a sequential
 //! breadth-first search finds, in the same order. So a counterexample is a shortest one, and it is the same on
-//! every run and with any number of threads. With [`SearchStrategy::DepthFirst`], a faster search without an order comes
-//! first. In a test, both searches take turns, and a violation beyond the first 65,536 states may get a longer
+//! every run and with any number of threads. With [`SearchStrategy::DepthFirst`], a faster search without an order
+//! comes first. In a test, both searches take turns, and a violation beyond the first 65,536 states may get a longer
 //! counterexample. See `docs/internals/search.md` for the invariants.
 //!
 //! Start with [`check()`], its [`Options`] and its [`Outcome`].

@@ -117,7 +117,7 @@ struct Expanded {
 impl Walk {
     /// The initial states of a model.
     pub fn of(model: AnyModel) -> Self {
-        let claims = AnyModel::claims(&Arc::new(model.clone()));
+        let claims = Describe::claims(&model);
         let mut walk = Self {
             fingerprinter: Fingerprinter::new(Fingerprint::Bits64),
             initial: Vec::new(),

@@ -222,8 +222,8 @@ fn a_deep_bug_is_found_if_the_order_of_actions_changes() {
     assert_eq!((steps(&outcome), outcome.traversal), (Some(39), Traversal::DepthFirstCounterexample));
 }
 
-/// The tree is endless. Its deep states have 50 branches, and claim to be large. At a depth of 1,000, the waiting states
-/// would take 5 GB, and the path only 100 MB.
+/// The tree is endless. Its deep states have 50 branches, and claim to be large. At a depth of 1,000, the waiting
+/// states would take 5 GB, and the path only 100 MB.
 #[test]
 fn the_waiting_states_of_a_wide_model_do_not_fill_the_memory() {
     // A number is its depth times this, plus its place in the level.

@@ -61,7 +61,7 @@ pub enum SearchStrategy {
     /// Begins breadth first, and after a few states may take turns with a depth-first search. The verdict is the same,
     /// but a deep violation may get a longer counterexample. Tests choose this, since they report no depth.
     Both,
-    /// Like `Both`, but the depth-first search runs alone until it ends, so the machine's load does not change the work.
+    /// Like `Both`, but the depth-first search runs alone until it ends, so the work does not depend on the load.
     BothWithoutTurns,
 }
 
