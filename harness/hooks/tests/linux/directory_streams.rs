@@ -31,7 +31,7 @@ fn on_linux_and_simulated(test: fn(&Path)) {
 
     let empty = tempfile::tempdir().unwrap();
     let root = empty.path().join("simulated");
-    let simulation = simulation(move |cluster| {
+    let simulation = simulation(2, move |cluster| {
         let root = root.clone();
         cluster.server("a", async move || {
             run(&root);

@@ -16,7 +16,7 @@ use std::{future, io};
 
 /// Runs `before` at the start of a host, and `after` during a full disk or after a crash.
 fn around(kind: FaultKind, before: fn() -> io::Result<()>, after: impl Fn() + Copy + Send + Sync + 'static) {
-    let simulation = simulation(move |cluster| {
+    let simulation = simulation(2, move |cluster| {
         cluster.server("a", async move || {
             if proofmark_sim::now().is_zero() {
                 before()?;
@@ -59,7 +59,7 @@ fn a_synchronous_write_covers_only_its_pages() {
 
 #[test]
 fn a_kill_does_not_separate_a_synchronous_write_from_its_sync() {
-    let simulation = simulation(|cluster| {
+    let simulation = simulation(2, |cluster| {
         let lengths = Rc::new(RefCell::new(Vec::new()));
         cluster.server("a", async move || {
             let mut file = open(libc::O_DSYNC)?;

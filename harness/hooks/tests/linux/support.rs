@@ -11,11 +11,11 @@ use std::time::Duration;
 use std::{future, io, ptr};
 
 /// Returns a simulation of the server `a`, which `add_server` adds. Its clients ask it nothing.
-pub fn simulation(add_server: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
+pub fn simulation(clients: usize, add_server: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Simulation {
     let simulation = Simulation::new(move |cluster| {
         add_server(cluster);
         let new_id = async |(): &mut (), _: &_| Ok(Reply::ok(proofmark_sim::random().cast_signed()));
-        cluster.clients(2, workload::unique_ids(), async |_| Ok(()), new_id);
+        cluster.clients(clients, workload::unique_ids(), async |_| Ok(()), new_id);
     });
     simulation.accept(GAP_OF_PLATFORM).timeout(Duration::from_millis(20))
 }
@@ -49,7 +49,7 @@ pub fn run(duration_ms: u64, kind: Option<FaultKind>, work: impl Fn(&Path) + Sen
     });
 
     let of_setup = Arc::clone(&unfinished);
-    let simulation = simulation(move |cluster| {
+    let simulation = simulation(1, move |cluster| {
         of_setup.store(0, Ordering::Relaxed);
         let work = Arc::clone(&work);
         cluster.server("a", async move || {
