@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 fn what_cannot_be_opened_is_refused_before_anything_listens_or_is_written() {
     let directory = tempfile::tempdir().unwrap();
     let refuses = |arguments: &str, why: &str| {
-        assert_contains(&expect(directory.path(), &format!("explore {arguments}"), 2), &[why])
+        assert_contains(&expect(directory.path(), &format!("explore {arguments}"), 2), &[why]);
     };
     refuses("paxo", "did you mean `paxos`?");
     refuses("single-decree-paxos --bound none", "no bound of single-decree-paxos is named `none`");
