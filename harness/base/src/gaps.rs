@@ -40,11 +40,11 @@ pub enum Spelling {
 pub struct Refusal {
     /// The verdict of the first gap: *incomplete* or *vacuous*.
     pub verdict: Verdict,
-    /// The reason for that verdict on the first line. Then come advice, the other gaps, and the call that accepts them.
+    /// The reason, the advice, and the sentence that names the remedy.
     pub text: String,
-    /// The first line of `text`.
+    /// The reason for that verdict, on one line.
     pub reason: String,
-    /// The lines of `text` between its first and its last.
+    /// Lines with advice and the other gaps.
     pub advice: String,
     /// The call or the options that accept the gaps.
     pub remedy: String,
@@ -59,6 +59,17 @@ pub struct Kind {
     pub verdict: Verdict,
     /// A sentence that says how to close it.
     advice: &'static str,
+}
+
+impl Refusal {
+    /// Returns the lines that follow the reason, with more advice before the last.
+    pub fn lines_with<'a>(&'a self, more: impl IntoIterator<Item = &'a str>) -> impl Iterator<Item = String> {
+        self.advice.lines().chain(more).map(str::to_owned).chain([if_intended(&self.remedy)])
+    }
+}
+
+fn if_intended(remedy: &str) -> String {
+    format!("If this is intended, add `{remedy}`.")
 }
 
 impl Kind {
@@ -133,7 +144,7 @@ impl Accepted {
         }
         let (reason, advice) = (lines.remove(0), lines.join("\n"));
         let remedy = self.spelling.accepting(&open.iter().map(|gap| gap.name()).collect::<Vec<_>>());
-        let text = format!("{reason}\n{advice}\nIf this is intended, add `{remedy}`.");
+        let text = format!("{reason}\n{advice}\n{}", if_intended(&remedy));
         Err(Refusal { verdict: open[0].kind.verdict, text, reason, advice, remedy })
     }
 

@@ -89,7 +89,7 @@ impl Finding {
 
     fn of_refusal(record: &Record, refusal: &Refusal) -> Self {
         let remedies = record.left_out.iter().map(|group| group.remedy);
-        let sentences = refusal.text.lines().chain(remedies).map(str::to_owned).collect();
+        let sentences = [refusal.reason.clone()].into_iter().chain(refusal.lines_with(remedies)).collect();
         Self { sentences, ..Self::new(refusal.verdict, "") }
     }
 

@@ -59,6 +59,7 @@ pub(crate) fn catch_panics(explorer: &'static Explorer) {
         let _hidden = explorer::hide();
         // The coroutines of loom and shuttle end with a panic. Their own hook hides it, unless this one has replaced that.
         if panic_text(panic.payload()).is_none()
+            && !panic.payload().is::<Failure>()
             && panic.location().is_some_and(|place| place.file().contains("generator"))
         {
             return;

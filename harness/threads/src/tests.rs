@@ -1,5 +1,7 @@
 //! Only unsafe code can share a value wrongly, so these tests forge a second reference from its ID.
 
+mod id_generator;
+
 use crate::builder::Threads;
 use crate::explorer::{PAUSE, REAL};
 use crate::value::{self, Call, Value};

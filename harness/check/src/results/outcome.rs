@@ -1,7 +1,6 @@
 //! Results of a search.
 
 use super::{Comparison, Traversal, Undecided};
-use crate::model::AnyModel;
 use proofmark_vocabulary::{Describe, Value};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -148,7 +147,7 @@ pub struct ActionCoverage {
 
 impl ActionCoverage {
     /// Returns the coverage of each kind of a model, given its steps and those that led to a new state.
-    pub(crate) fn of(model: &AnyModel, counts: impl Iterator<Item = (u64, Option<u64>)>) -> Vec<Self> {
+    pub(crate) fn of(model: &impl Describe, counts: impl Iterator<Item = (u64, Option<u64>)>) -> Vec<Self> {
         let off = model.switched_off();
         let kinds = model.action_kinds().iter().zip(counts);
         kinds

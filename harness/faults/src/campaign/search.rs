@@ -372,7 +372,7 @@ impl<'scope, 'env> Search<'scope, 'env> {
             Err(refusal) if is_news => {
                 self.unconfirmed.extend(gaps.iter().map(Gap::name));
                 leave_undecided(report, &reason);
-                report.findings[0].sentences.extend(refusal.text.lines().map(str::to_owned));
+                report.findings[0].sentences.extend(refusal.lines_with([]));
                 self.judge(suspect);
             }
             _ => self.set_aside(suspect, reason),

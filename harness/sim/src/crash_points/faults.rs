@@ -139,7 +139,7 @@ pub(super) const KINDS: [FaultKind; 8] = [
     FaultKind::WallClockJump,
     FaultKind::PauseClient,
 ];
-/// The parts of those kinds that a test can exclude alone.
+/// The faults, other than whole kinds, that a test can exclude.
 pub(super) const PARTS: [Fault; 5] = [
     Fault::FailingStat,
     Fault::FailingListing,

@@ -336,7 +336,7 @@ fn fatal(death: &Death) -> Fatal {
         DeathCause::Exit(_) => FatalKind::Exit,
         DeathCause::OutOfMemory => FatalKind::OutOfMemory,
     };
-    Fatal { kind, message: death.details().join("\n") }
+    Fatal { kind, message: death.details().join("\n"), place: None }
 }
 
 /// Passes the panic of a thread that the code has started to the recorder. The driver sees only those of its own.

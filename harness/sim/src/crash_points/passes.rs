@@ -2,6 +2,7 @@
 //!
 //! A pass visits all runs without faults. Its [`Plan`] says where it injects its first fault, which states of the disk
 //! a crash there leaves, and what the recovered code does next. The search follows that plan, and is the same for all.
+//! Several passes add later crashes, also in `reopen`. All of those go through `Search::try_point`.
 
 use super::Coverage;
 use super::failure::{Depth, Next};

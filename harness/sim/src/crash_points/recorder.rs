@@ -1,4 +1,7 @@
 //! Records the calls and the crash points of an incarnation, and injects its faults.
+//!
+//! An incarnation is one life of the code, in [`Stage`]s: 0 is `create` or `reopen`, 1 is its comparison with the model,
+//! and each action adds two.
 
 use super::faults::{FailedCall, applies, effect};
 use super::output;

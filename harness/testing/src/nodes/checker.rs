@@ -37,7 +37,7 @@ pub(crate) enum Purpose {
     Decisions,
     Reads,
     Leaders,
-    /// A rule of the user's own.
+    /// A rule of the user's own, as in `own.rs`. It gets no requests, and a pin refers to it by its name.
     Rule,
     /// A condition that some run must reach.
     Witness,
@@ -282,7 +282,10 @@ impl Failure {
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         // A member that not even requests help must not shrink to one that the test could excuse.
         let has_same_rule = self.rule == other.rule && self.is_lag_when_idle == other.is_lag_when_idle;
-        self.kind == other.kind && has_same_rule && self.place == other.place
+        // A panic that `resume_unwind` has passed on has only its text.
+        let lacks_place = self.kind == FailureKind::Panic && self.place.is_none();
+        let has_same_origin = self.place == other.place && (!lacks_place || self.detail == other.detail);
+        self.kind == other.kind && has_same_rule && has_same_origin
     }
 }
 

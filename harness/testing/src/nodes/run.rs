@@ -217,7 +217,7 @@ impl Work for Round {
     }
 
     fn report_growth(&self, journal: &Journal, message: String) {
-        report_end(&self.context, journal, &Fatal { kind: FatalKind::OutOfMemory, message });
+        report_end(&self.context, journal, &Fatal { kind: FatalKind::OutOfMemory, message, place: None });
     }
 
     fn abandon(&self, journal: &Journal, call: u64, waited: Duration) -> Option<Finished> {
@@ -331,6 +331,8 @@ fn describe(world: &mut World<'_>, node: usize) -> Option<String> {
 }
 
 fn report_end(context: &Context, journal: &Journal, fatal: &Fatal) {
-    let failure = Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.kind, fatal.message));
+    let mut failure =
+        Failure::new(FailureKind::Panic, "no panic", format!("the code {}. {}", fatal.kind, fatal.message));
+    failure.place.clone_from(&fatal.place);
     report::print_and_abort(&context.test, Failed::unfinished(journal, failure));
 }

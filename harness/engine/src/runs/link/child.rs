@@ -146,7 +146,7 @@ fn explain(link: &Link, task: &Task) -> String {
 
 /// Returns the verdict for a run that no child could repeat up to its fatal call.
 fn without_model(found: &FatalCall) -> String {
-    let Fatal { kind, message } = &found.fatal;
+    let Fatal { kind, message, .. } = &found.fatal;
     format!("diverges: the code {kind}\n  {}\n{}", message.trim_end().replace('\n', "\n  "), requests(found))
 }
 

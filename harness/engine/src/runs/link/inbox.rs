@@ -219,7 +219,8 @@ impl Inbox {
             let _ = writeln!(io::stderr(), "the code under test {kind} after a panic: {}", plain_lines(&message));
         }
         if let Process::Real(report) = &self.process {
-            report(Fatal { kind, message });
+            let place = self.panics().last().map(|panic| panic.place.clone());
+            report(Fatal { kind, message, place });
         }
     }
 

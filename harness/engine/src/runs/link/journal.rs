@@ -58,7 +58,7 @@ impl FatalCall {
         let Entry::Start { initial, pace } = entries.next()? else { return None };
 
         let kind = if death.status.code().is_some() { FatalKind::Exit } else { FatalKind::Abort };
-        let fatal = Fatal { kind, message: format!("{}\n{}", death.status, death.last_output) };
+        let fatal = Fatal { kind, message: format!("{}\n{}", death.status, death.last_output), place: None };
         let mut found = Self {
             initial,
             pace,

@@ -131,6 +131,7 @@ impl Cause {
         let (file, line) = match self {
             Self::Error(error) => error.place.map(|place| (place.file(), place.line() as usize))?,
             Self::Panic(panic) => line_in(panic.place.as_deref()?)?,
+            Self::Fatal(fatal) => line_in(fatal.place.as_deref()?)?,
             _ => return None,
         };
         Some(Place { file: file.to_owned(), line: Some(line) })
@@ -163,6 +164,8 @@ pub struct Fatal {
     pub kind: FatalKind,
     /// The details.
     pub message: String,
+    /// The file, line and column of the last panic before it, if that is known.
+    pub place: Option<String>,
 }
 
 /// A way to end the process. It is displayed as the words after "the code".

@@ -87,7 +87,7 @@ impl Work for Runs {
     }
 
     fn report_growth(&self, monitor: &Monitor, message: String) {
-        last_words::report(&self.context, monitor, Fatal { kind: FatalKind::OutOfMemory, message });
+        last_words::report(&self.context, monitor, Fatal { kind: FatalKind::OutOfMemory, message, place: None });
     }
 
     fn abandon(&self, monitor: &Monitor, call: u64, waited: Duration) -> Option<Finished> {
