@@ -7,7 +7,8 @@ use super::{Claims, assert_no_flaws, case, options};
 use proofmark_check::simulate::{Walks, simulate};
 use proofmark_harness::check::{Finding, Options, Outcome};
 use proofmark_harness::registry::{Case, ModelEntry};
-use proofmark_vocabulary::{Bound, Describe};
+use proofmark_test_support::{is_deep, leave_to_deep};
+use proofmark_vocabulary::{Bound, Describe, Profile};
 use rayon::prelude::*;
 
 /// A constant of a model, and the evidence that it has an effect. A constant may have several rows.
@@ -135,6 +136,12 @@ fn missing_features(entry: &ModelEntry, claims: &Claims, bound: &Bound) -> Vec<S
 
     let mut max_states = MIN_STATES;
     while flaws.is_empty() && !pending.is_empty() {
+        if max_states > QUICK_STATES && bound.profile == Profile::Deep && !is_deep() {
+            let constants: Vec<_> = pending.iter().map(|feature| feature.constant).collect();
+            leave_to_deep(&[format!("{} of {} at {}", constants.join(" and "), entry.name, bound.name)]);
+            break;
+        }
+
         let outcome = search(&on, max_states);
         let is_last = outcome.cut.is_none() || max_states >= MAX_STATES;
         for feature in std::mem::take(&mut pending) {
@@ -180,5 +187,7 @@ fn each_feature_occurs_at_each_bound_that_switches_it_on() {
 const WALK_LENGTH: u64 = 64;
 /// Limit of the first search at a bound.
 const MIN_STATES: u64 = 1 << 10;
+/// Limit at a bound that only `.ci/deep` checks, unless that runs this test.
+const QUICK_STATES: u64 = 1 << 14;
 /// Limit after which a feature counts as missing.
 const MAX_STATES: u64 = 1 << 22;

@@ -43,9 +43,7 @@ pub(crate) fn initial_states(search: &mut SearchState<'_>) -> Result<Vec<Initial
         return Err(Failed::Collided(collision));
     }
     if let Some(hold) = search.invariants_hold {
-        let claims = search.claims.of_states(&search.findings);
-        let passes = |state| claims.iter().all(|claim| claim.deciding || (claim.predicate)(search.any, state));
-        hold.fetch_and(tolerate(|| distinct.iter().all(|initial| passes(&initial.state))) == Some(true), Relaxed);
+        hold.fetch_and(tolerate(|| judge_invariants(search, &distinct)) == Some(true), Relaxed);
     }
     for (number, Initial { index, state, .. }) in (0..).zip(&distinct) {
         examine(model, *index, || {
@@ -55,6 +53,16 @@ pub(crate) fn initial_states(search: &mut SearchState<'_>) -> Result<Vec<Initial
         })?;
     }
     Ok(distinct)
+}
+
+/// Tests the invariants as the search does in each successor, and returns whether they hold.
+fn judge_invariants(search: &mut SearchState<'_>, states: &[Initial]) -> bool {
+    for invariant in search.claims.of_states(&search.findings).iter().filter(|claim| !claim.deciding) {
+        if let Some(number) = states.iter().position(|initial| !(invariant.predicate)(search.any, &initial.state)) {
+            search.of_successors.offer(invariant.claim, || Evidence::State(number as u64, None));
+        }
+    }
+    search.of_successors.is_empty()
 }
 
 /// Returns the initial states within the boundary, each with its index among all initial states.

@@ -7,7 +7,7 @@ fn read(line: &str) -> String {
         Ok(Line::Event(event)) => event.to_string(),
         Ok(Line::Header) => "header".to_owned(),
         Ok(Line::Other) => "skipped".to_owned(),
-        Err(wrong) => wrong.show("trace", line).to_string(),
+        Err(wrong) => format!("error: {}", wrong.show("trace", line)),
     }
 }
 
