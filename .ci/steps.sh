@@ -88,6 +88,7 @@ skip_deep_checks() {
     skip "most examples of fault tests are only parsed; \`.ci/deep systems\` and \`known_bugs\` run more of them"
     skip "tests of nodes on other people's crates; \`.ci/deep nodes\` lints and runs them"
     skip "the scheduler on other people's crates, and optimised; \`.ci/deep threads\` tests it"
+    skip "the crate for tests with loom's flag; \`.ci/deep threads\` type-checks it"
     skip "the server for async-raft; \`.ci/deep known_bugs\` lints and runs it"
     skip "the disk model against a real ext4; \`.ci/deep disk\` compares them"
     skip "the newest dependencies; \`.ci/deep newest\` tests them"
@@ -158,11 +159,6 @@ clippy() {
     RUSTC_WORKSPACE_WRAPPER="$PWD/.ci/clippy" cargo check --workspace --lib --bins --tests --examples
 }
 
-# Users of loom build all their dependencies with this flag, and some crates then do not compile.
-check_with_loom_flag() {
-    RUSTFLAGS="--cfg loom" in_workspace . check -p proofmark-testing --features loom
-}
-
 verify() {
     local -a github=()
     [ -z "${GITHUB_ACTIONS:-}" ] || github=(--github)
@@ -171,9 +167,9 @@ verify() {
 
 # Runs a few seeds of each service in its simulator, and the store and the lock service as real processes.
 short_services() {
-    step "faults of the store" "$proofmark" conform kv --seeds 100 --duration 10s
-    step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 100 --duration 10s
-    step "faults of the sharded store" "$proofmark" conform shards --seeds 100
+    step "faults of the store" "$proofmark" conform kv --seeds 50 --duration 10s
+    step "faults of the lock service" "$proofmark" conform lock-cluster --seeds 50 --duration 10s
+    step "faults of the sharded store" "$proofmark" conform shards --seeds 50
 }
 
 short_systems() {

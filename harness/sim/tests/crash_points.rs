@@ -7,13 +7,13 @@ mod report;
 
 use proofmark_sim::FaultKind;
 use proofmark_sim::crash_points::{CrashTest, Fault, Reopen};
+use proofmark_test_support::{is_deep, leave_to_deep};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Result;
 use proofmark_testing::stateright::Model;
 use report::fails;
 use rusqlite::Connection;
 use std::collections::BTreeMap;
-use std::env;
 
 /// The creation of the log has the same failure as that of a journal, below.
 #[test]
@@ -27,6 +27,9 @@ fn sqlite_with_its_log_survives_all_other_faults() {
 #[test]
 fn sqlite_does_not_sync_a_repeated_change_that_it_finds_done() {
     for (mode, synchronous) in [("wal", "FULL"), ("delete", "EXTRA")] {
+        if mode == "delete" && !is_deep() {
+            return leave_to_deep(&["the same with a journal".to_owned()]);
+        }
         let parts = ["after 2 crashes", "The process is killed", "`without([Fault::RetryAfterKill])`"];
         fails(test(mode, synchronous).skip_creation().without([FaultKind::TornWrite]), &parts);
     }
@@ -50,6 +53,9 @@ fn sqlite_appends_to_frames_that_a_failed_sync_has_discarded() {
 /// that all are tried. A sample would depend on `SQLite`'s random numbers, which all tests share.
 #[test]
 fn sqlite_with_its_journal_fails_if_it_cannot_open_its_directory() {
+    if !is_deep() {
+        return leave_to_deep(&["the search for this defect".to_owned()]);
+    }
     let others = [FaultKind::TornWrite, FaultKind::Kill, FaultKind::WallClockJump, FaultKind::PauseClient];
     let test = test("delete", "EXTRA").without(others).without(FINDS_NOTHING_TO_CHANGE).states_per_point(64);
     fails(test, &["after a failed call and a crash", "open /: fails with EIO"]);
@@ -75,7 +81,7 @@ fn test(mode: &'static str, synchronous: &'static str) -> CrashTest<Map, Connect
     };
 
     // The long value needs an overflow page.
-    let is_deep = env::var_os("PROOFMARK_DEEP").is_some();
+    let is_deep = is_deep();
     let map = if is_deep { Map { keys: 2, lengths: &[10, 10_000] } } else { Map { keys: 1, lengths: &[5_000] } };
     let test = drive!(map)
         .create(move |_| open())
