@@ -6,7 +6,8 @@ use std::sync::Arc;
 /// Starts in the default state, and has neither properties nor a boundary, unless a method changes that.
 #[derive(Clone)]
 pub(crate) struct Machine<S: Clone, A> {
-    initial: Vec<S>,
+    /// Without these, each call builds a new state, so that its hash tables have their own order.
+    initial: Option<Vec<S>>,
     actions: Arc<Actions<S, A>>,
     next: Arc<Next<S, A>>,
     is_inside: Arc<dyn Fn(&S) -> bool + Send + Sync>,
@@ -22,17 +23,11 @@ impl<S: Clone + Default, A> Machine<S, A> {
         next: impl Fn(&S, A) -> Option<S> + Send + Sync + 'static,
     ) -> Self {
         let is_inside = Arc::new(|_: &S| true);
-        Self {
-            initial: vec![S::default()],
-            actions: Arc::new(actions),
-            next: Arc::new(next),
-            is_inside,
-            properties: Vec::new(),
-        }
+        Self { initial: None, actions: Arc::new(actions), next: Arc::new(next), is_inside, properties: Vec::new() }
     }
 
     pub(crate) fn starting_in(self, initial: Vec<S>) -> Self {
-        Self { initial, ..self }
+        Self { initial: Some(initial), ..self }
     }
 
     pub(crate) fn within(self, is_inside: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
@@ -53,12 +48,12 @@ impl<S: Clone + Default, A> Machine<S, A> {
     }
 }
 
-impl<S: Clone, A> Model for Machine<S, A> {
+impl<S: Clone + Default, A> Model for Machine<S, A> {
     type State = S;
     type Action = A;
 
     fn init_states(&self) -> Vec<S> {
-        self.initial.clone()
+        self.initial.clone().unwrap_or_else(|| vec![S::default()])
     }
 
     fn actions(&self, state: &S, actions: &mut Vec<A>) {

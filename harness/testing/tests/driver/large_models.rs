@@ -170,8 +170,7 @@ fn only_one_check_of_the_model_goes_up_to_max_states() {
         .perform(|(), _, step| step.returns(true, |_| true))
         .sample(40)
         .assert_ok();
-    // One search tests the state as a successor, and again when it expands it.
-    assert_eq!(CHECKS.load(Relaxed), 2);
+    assert_eq!(CHECKS.load(Relaxed), 1);
 }
 
 #[test]
