@@ -63,7 +63,7 @@ fn failed_syncs(planted: Planted<Bug>) -> CrashTest<Log, Node> {
 /// Returns the size of the sample. It grows with the seeds of the other tests, so that one number sets the time of all.
 fn steps() -> u64 {
     let seeds = saved::number("PROOFMARK_SEEDS").unwrap().unwrap_or(0);
-    seeds.saturating_mul(2).clamp(QUICK_STEPS / 2, DEEP_STEPS)
+    seeds.saturating_mul(2).clamp(QUICK_STEPS, DEEP_STEPS)
 }
 
 fn test(log: Log, planted: Planted<Bug>, steps: u64) -> CrashTest<Log, Node> {

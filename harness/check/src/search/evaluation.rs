@@ -31,6 +31,8 @@ pub(crate) fn outcome(
     observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
     if Cut::is_bound_or_none(cut.as_ref()) {
+        // A search that is repeated in another order must not pass without them.
+        observed.violated.extend(search.of_successors.iter().map(|(claim, _)| claim));
         search.findings.absorb(&mut search.of_successors);
     }
     if cut.is_none() {
