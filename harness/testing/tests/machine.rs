@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 /// Starts in the default state, and has neither properties nor a boundary, unless a method changes that.
 #[derive(Clone)]
-pub(crate) struct Machine<S: Clone, A> {
+pub(crate) struct Machine<S: Clone + Default, A> {
     /// Without these, each call builds a new state, so that its hash tables have their own order.
     initial: Option<Vec<S>>,
     actions: Arc<Actions<S, A>>,
