@@ -175,6 +175,15 @@ pub fn is_killed(_: ExitStatus) -> bool {
     false
 }
 
+/// Returns whether a process has ended with a segmentation fault.
+pub fn has_segfaulted(status: ExitStatus) -> bool {
+    cfg_select! {
+        // Linux, macOS and the BSDs agree on the number of SIGSEGV. Windows has the code of an access violation.
+        unix => std::os::unix::process::ExitStatusExt::signal(&status) == Some(11),
+        _ => status.code() == Some(0xC000_0005_u32.cast_signed()),
+    }
+}
+
 /// Waits for a child, and stops it at its limit or when the user wants that.
 fn wait(
     child: &mut Child,

@@ -32,6 +32,9 @@ pub struct FoundDivergence {
     pub id: String,
     /// The event of the code, in words.
     pub event: Option<String>,
+    /// Whether no single event causes it. `event` then only says so.
+    #[serde(skip)]
+    pub is_of_whole_run: bool,
     /// The reason why the model does not allow the event.
     pub explanation: Option<String>,
     /// The facts that `event` and `explanation` put into words.
@@ -49,6 +52,11 @@ impl FoundDivergence {
     pub fn new(property: &str, event: impl Into<Option<String>>, explanation: impl Into<Option<String>>) -> Self {
         let (event, explanation) = (event.into(), explanation.into());
         Self { property: property.to_owned(), evidence: property.to_owned(), event, explanation, ..Self::default() }
+    }
+
+    /// Attributes it to the whole run instead of an event.
+    pub(crate) fn of_whole_run(self) -> Self {
+        Self { event: Some("the whole run".to_owned()), is_of_whole_run: true, ..self }
     }
 
     /// Returns the divergence of model-driven tests at an action that the model allows in a state.

@@ -473,9 +473,6 @@ fn show(out: &mut Output, program: &str, found: &Conformance, has_details: bool)
     }
 }
 
-/// The event of a divergence that no single event causes.
-const WHOLE_RUN: &str = "the whole run";
-
 /// Prints a divergence: the broken rule first, then the event, its place, and the state.
 fn show_divergence(out: &mut Output, program: &str, found: &Conformance, divergence: &FoundDivergence) {
     let FoundDivergence { at, property, id, event, explanation, events, .. } = divergence;
@@ -492,7 +489,7 @@ fn show_divergence(out: &mut Output, program: &str, found: &Conformance, diverge
         None if is_undecided => field("undecided", property),
         None => {}
     }
-    if event.as_deref() != Some(WHOLE_RUN) {
+    if !divergence.is_of_whole_run {
         field("the code", event.as_deref().unwrap_or("the start"));
     }
     field("where", &format!("{at}, after {}", plural(*events, "event", "events")));

@@ -123,7 +123,7 @@ fn with_causes(mut failure: Failure, program: &Program, history: &[Record], trac
         failure.text += "\nNo call is running, so this happens in a destructor or in a thread of the object.";
     }
 
-    let lines = trace.places.iter().filter_map(|place| place.lines().next());
+    let lines = trace.places.iter().filter_map(|place| place.text.lines().next());
     match failure.kind {
         Kind::Panic => failure,
         _ if !trace.places.is_empty() => failure.caused_by(lines.map(str::to_owned)),

@@ -92,7 +92,7 @@ impl Child {
         };
         let timeline = Timeline::of_program(&Program::new(test, scenario, job.purpose));
         // shuttle's coroutines have a guard page, but no handler that names an overflow.
-        let may_overflow = test.capabilities().shares_thread() && why.contains("SIGSEGV");
+        let may_overflow = test.capabilities().shares_thread() && process::has_segfaulted(status);
         let why = if may_overflow { format!("{why}\nPerhaps {}", worker::stack_overflow()) } else { why };
         Failure::new(Kind::Abort, why).with_timeline(timeline)
     }

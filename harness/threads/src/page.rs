@@ -2,7 +2,7 @@
 
 use crate::failure::{Failure, Kind};
 use crate::test::Test;
-use crate::timeline::{Content, Row, Timeline};
+use crate::timeline::{Content, Row, Site, Timeline};
 use proofmark_base::panic_text::line_in;
 use proofmark_base::quotes::around;
 use proofmark_base::repeat::Repeat;
@@ -69,11 +69,11 @@ fn mark(row: &Row, failure: &Failure) -> Option<String> {
 }
 
 /// Returns the lines before each place, for the files that can be read, and then the list of the places.
-fn code_sections(places: &[String]) -> Vec<Section> {
+fn code_sections(places: &[Site]) -> Vec<Section> {
     let mut files: BTreeMap<&str, BTreeMap<usize, String>> = BTreeMap::new();
     for (number, place) in (1..).zip(places) {
-        if let Some((file, line)) = source_line(place) {
-            let labels = files.entry(file).or_default().entry(line).or_default();
+        if let Some((file, line)) = &place.line {
+            let labels = files.entry(file).or_default().entry(*line).or_default();
             labels.push_str(&["[", &number.to_string(), "]"].concat());
         }
     }
@@ -84,16 +84,10 @@ fn code_sections(places: &[String]) -> Vec<Section> {
     };
     let mut sections: Vec<_> = files.iter().filter_map(quote).collect();
     if !places.is_empty() {
-        let lines: Vec<_> = (1..).zip(places).map(|(number, place)| format!("[{number}] {place}")).collect();
+        let lines: Vec<_> = (1..).zip(places).map(|(number, place)| format!("[{number}] {}", place.text)).collect();
         sections.push(Section { title: "Places".to_owned(), text: lines.join("\n") });
     }
     sections
-}
-
-/// Returns the first file and line in a text such as `` `lock` in FUNCTION at FILE:LINE:COLUMN, called by … ``.
-fn source_line(place: &str) -> Option<(&str, usize)> {
-    let (_, rest) = place.lines().next()?.split_once(" at ")?;
-    line_in(rest.split(", called by ").next()?)
 }
 
 const LINES_BEFORE: usize = 8;

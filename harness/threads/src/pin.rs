@@ -71,7 +71,7 @@ pub(crate) fn saved(test_name: &str, scenario: &str, seed: u64, failure: &Failur
         steps.extend(
             timeline.rows.iter().map(|row| step(Some(format!("{}: {}", timeline.title(row.thread), row.text)))),
         );
-        explanation.extend((1..).zip(&timeline.places).map(|(number, place)| format!("\n[{number}] {place}")));
+        explanation.extend((1..).zip(&timeline.places).map(|(number, place)| format!("\n[{number}] {}", place.text)));
     }
 
     let request = request(KIND, &Options::default());

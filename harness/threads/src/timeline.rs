@@ -10,9 +10,18 @@ pub(crate) struct Timeline {
     pub threads: usize,
     pub rows: Vec<Row>,
     /// The places in the code to which the rows refer, by numbers from 1.
-    pub places: Vec<String>,
+    pub places: Vec<Site>,
     /// Doubts about the explorer's result.
     pub warnings: Vec<String>,
+}
+
+/// A place in the code at which a thread has paused.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Site {
+    /// The call and its callers, in words.
+    pub text: String,
+    /// The file and the line of that call, if the program has debug information.
+    pub line: Option<(String, usize)>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -69,7 +78,7 @@ impl Timeline {
         }
 
         let table = format!("  {}|\n", lines.join("|\n  "));
-        let places = (1..).zip(&self.places).map(|(number, place)| format!("  [{number}] {place}"));
+        let places = (1..).zip(&self.places).map(|(number, place)| format!("  [{number}] {}", place.text));
         let notes: Vec<_> = places.chain(self.warnings.iter().cloned()).collect();
         if notes.is_empty() { table } else { format!("{table}\n{}\n", notes.join("\n")) }
     }

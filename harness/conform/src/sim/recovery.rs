@@ -151,7 +151,7 @@ impl<'a, C: Core> RecoveryCheck<'a, C> {
     pub(crate) fn finish(mut self) -> Option<FoundDivergence> {
         self.divergence.take().or_else(|| {
             let (node, why) = (0..).zip(&self.logs).find_map(|(node, logs)| Some((node, logs.compare().err()?)))?;
-            Some(self.diverged(NodeId(node), "the whole run".to_owned(), &why))
+            Some(self.diverged(NodeId(node), String::new(), &why).of_whole_run())
         })
     }
 

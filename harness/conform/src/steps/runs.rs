@@ -214,7 +214,7 @@ pub(super) fn judge<P: Protocol>(
     };
     if let Err((evidence, why)) = of_clients {
         let events = found.steps;
-        found.offer(Link::ClientHistories, &|| fault(evidence, events, "the whole run".to_owned(), why.clone()));
+        found.offer(Link::ClientHistories, &|| fault(evidence, events, String::new(), why.clone()).of_whole_run());
     }
     Tally { fired: summary.fired, features, ..found }
 }

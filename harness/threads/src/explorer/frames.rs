@@ -1,5 +1,6 @@
 //! Reads the text of a backtrace. Stable Rust has no other access to its frames.
 
+use proofmark_base::panic_text::line_in;
 use proofmark_base::symbols::short_name;
 
 /// A function in a backtrace.
@@ -23,6 +24,11 @@ pub(super) fn parse(backtrace: &str) -> Vec<Frame> {
 }
 
 impl Frame {
+    /// Returns the path of its file, and its line.
+    pub(super) fn line(&self) -> Option<(String, usize)> {
+        line_in(self.place.strip_prefix(" at ")?).map(|(file, line)| (file.to_owned(), line))
+    }
+
     pub(super) fn crate_name(&self) -> &str {
         self.function.trim_start_matches('<').split("::").next().unwrap_or_default()
     }

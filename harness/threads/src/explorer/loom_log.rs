@@ -4,6 +4,7 @@
 
 use super::frames::{self, Frame};
 use super::tracer::{Switch, Trace};
+use crate::timeline::Site;
 use proofmark_base::lock;
 use std::backtrace::Backtrace;
 use std::collections::BTreeSet;
@@ -46,10 +47,12 @@ pub(super) fn take_trace() -> Trace {
     let Some(recorder) = lock(&RECORDER).take() else { return Trace::default() };
     let switch = |stop: &Stop| {
         let stack = stop.stack.to_string();
+        let (method, place) = caller_of_loom(&stack)?;
         Some(Switch {
             thread: stop.thread,
             time: stop.time,
-            place: caller_of_loom(&stack)?,
+            method,
+            place,
             is_in_thread_local: is_in_thread_local(&stack),
         })
     };
@@ -212,18 +215,19 @@ fn user_frames(backtrace: &str) -> Option<(String, Vec<Frame>)> {
     Some((callee?, callers))
 }
 
-/// Describes the frame of a backtrace that calls loom, unless it belongs to this crate.
-fn caller_of_loom(backtrace: &str) -> Option<String> {
+/// Returns the method of loom in a backtrace and the place of its call, unless that belongs to this crate.
+fn caller_of_loom(backtrace: &str) -> Option<(String, Site)> {
     let (method, callers) = user_frames(backtrace)?;
     let caller = callers.first()?;
     let text = format!("`{method}` in {}{}", caller.function, caller.place);
     // Only its caller tells the uses of a wrapper apart.
-    Some(match callers.get(1) {
+    let text = match callers.get(1) {
         Some(outer) if caller.name().contains(&method) => {
             format!("{text}, called by {}{}", outer.function, outer.place)
         }
         _ => text,
-    })
+    };
+    Some((method, Site { text, line: caller.line() }))
 }
 
 fn is_in_thread_local(backtrace: &str) -> bool {
@@ -254,7 +258,11 @@ mod tests {
                          3: counter::next
                                 at src/lib.rs:8:6";
         let text = "`lock` in counter::lock at src/lib.rs:3:5, called by counter::next at src/lib.rs:8:6";
-        assert_eq!(caller_of_loom(backtrace).unwrap(), text);
+        let (method, site) = caller_of_loom(backtrace).unwrap();
+        assert_eq!(
+            (method.as_str(), site.text.as_str(), site.line),
+            ("lock", text, Some(("src/lib.rs".to_owned(), 3)))
+        );
         assert!(!is_in_thread_local(backtrace));
     }
 }

@@ -3,6 +3,7 @@
 //! None of its methods switches threads. Each default is the answer of an explorer that cannot tell.
 
 use crate::schedule::Schedule;
+use crate::timeline::Site;
 
 pub(crate) trait Tracer: Sync {
     /// Returns a count that grows at each access before which the explorer can switch threads.
@@ -53,7 +54,7 @@ pub(crate) struct Trace {
     /// Further rows of the table, in the order in which they have happened.
     pub notes: Vec<Note>,
     /// The places in the code to which the notes refer, by numbers from 1.
-    pub places: Vec<String>,
+    pub places: Vec<Site>,
     /// Whether a `SeqCst` load may have returned an older value than real hardware allows.
     pub has_doubtful_load: bool,
     /// Whether one thread stores to an atomic that another reads and modifies, which loom may leave unordered.
@@ -66,9 +67,7 @@ impl Trace {
     /// Returns whether a thread has last paused in an attempt to lock. loom can block such a call.
     pub(crate) fn ends_in_attempt(&self, thread: usize) -> bool {
         let last = self.switches.iter().rfind(|switch| switch.thread == thread);
-        last.is_some_and(|switch| {
-            ["`try_lock`", "`try_read`", "`try_write`"].iter().any(|call| switch.place.starts_with(call))
-        })
+        last.is_some_and(|switch| matches!(switch.method.as_str(), "try_lock" | "try_read" | "try_write"))
     }
 }
 
@@ -77,7 +76,9 @@ pub(crate) struct Switch {
     pub thread: usize,
     /// Time of the next invocation or response.
     pub time: usize,
-    pub place: String,
+    /// The method of loom that it calls.
+    pub method: String,
+    pub place: Site,
     /// Whether the thread is using a thread-local of std.
     pub is_in_thread_local: bool,
 }

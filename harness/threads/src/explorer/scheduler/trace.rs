@@ -3,6 +3,7 @@
 use super::state::MAIN;
 use crate::explorer::frames::{self, Frame};
 use crate::explorer::tracer::{Note, Trace};
+use crate::timeline::Site;
 use proofmark_check::text::{duration, plural};
 use proofmark_hooks::AtomicKind;
 use std::backtrace::Backtrace;
@@ -289,10 +290,10 @@ impl<'a> Place<'a> {
         self.frame.file_and_line().unwrap_or_else(|| self.frame.name().to_owned())
     }
 
-    fn long(&self) -> String {
+    fn long(&self) -> Site {
         let inner = self.callee.map_or_default(|callee| format!("`{}` in ", callee.name()));
         let outer = self.caller.map_or_default(|caller| format!("\n      called by {}", caller.describe()));
-        format!("{inner}{}{outer}", self.frame.describe())
+        Site { text: format!("{inner}{}{outer}", self.frame.describe()), line: self.frame.line() }
     }
 }
 
