@@ -2,6 +2,7 @@
 
 use crate::models::Graph;
 use crate::{depth_first, fail_fast, of_test, search, steps};
+use proofmark_check::panics::catch;
 use proofmark_check::{Finding, Options, Outcome};
 use proofmark_vocabulary::Temporal;
 use std::sync::Arc;
@@ -85,5 +86,20 @@ fn a_variable_that_no_property_needs_is_still_omitted() {
     for outcome in searches(walk(60, |_| true, u64::MAX)) {
         assert!(matches!(outcome.properties[0].finding, Finding::Holds));
         assert_eq!((outcome.distinct, outcome.cut), (3_600, None));
+    }
+}
+
+/// The evidence from successors is kept apart, and in a second list if the search is close to its limit.
+#[test]
+fn a_violation_in_a_successor_that_is_not_found_again_is_no_verdict() {
+    static TESTS: AtomicU64 = AtomicU64::new(0);
+    let flickers =
+        || vec![Temporal::always("tested before", |_: &Graph, at| at.value == 0 || TESTS.fetch_add(1, Relaxed) > 0)];
+    let graph = Graph::new(|at| if at == 0 { vec![1; 3] } else { Vec::new() }).stepping(|_, to| Some(to));
+    let model = Arc::new(graph.claiming(flickers));
+    for max_states in [None, Some(3)] {
+        TESTS.store(0, Relaxed);
+        let message = catch(|| search(&model, &Options { max_states, ..Options::default() })).unwrap_err();
+        assert!(message.starts_with("the model gives different results"), "{max_states:?}: {message}");
     }
 }

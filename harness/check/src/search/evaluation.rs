@@ -30,13 +30,13 @@ pub(crate) fn outcome(
     of_behaviours: &[GraphClaim],
     observed: &mut Observed,
 ) -> Result<Outcome, Failed> {
+    if cut.is_none() {
+        search.of_successors.absorb(&mut search.near_limit);
+    }
     if Cut::is_bound_or_none(cut.as_ref()) {
         // A search that is repeated in another order must not pass without them.
         observed.violated.extend(search.of_successors.iter().map(|(claim, _)| claim));
         search.findings.absorb(&mut search.of_successors);
-    }
-    if cut.is_none() {
-        search.findings.absorb(&mut search.near_limit);
     }
     let graph = search.graph.take();
     let mut properties = safety(&search, witnessed, cut.is_none())?;
