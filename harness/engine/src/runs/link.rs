@@ -54,6 +54,7 @@ mod job;
 mod journal;
 mod kinds;
 mod last_words;
+mod late_threads;
 mod liveness;
 mod machine;
 mod map;

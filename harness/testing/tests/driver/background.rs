@@ -13,7 +13,7 @@ use std::panic::catch_unwind;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 
 fn runtime() -> Runtime {
@@ -342,7 +342,15 @@ fn a_detached_thread_that_panics_after_the_drop_fails_its_run() {
     passes_alone(|| {
         let create = |_: &Records| {
             let (jobs, queue) = mpsc::channel();
-            thread::spawn(move || assert!(!queue.iter().collect::<Vec<_>>().contains(&Sync), "bad summary"));
+            thread::spawn(move || {
+                let actions: Vec<_> = queue.iter().collect();
+                // As on a busy machine, the thread is ready to run, but the search ends first.
+                let start = Instant::now();
+                while start.elapsed() < Duration::from_millis(9) {
+                    thread::yield_now();
+                }
+                assert!(!actions.contains(&Sync), "bad summary");
+            });
             Ok((Code::default(), jobs))
         };
         let driver = drive!(Log).create(create).walk_steps(100).perform(|(code, jobs), &action, step| {

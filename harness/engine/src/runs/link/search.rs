@@ -6,6 +6,7 @@
 use super::context::Context;
 use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::job::{Finished, Job, Mode};
+use super::late_threads::LateThreads;
 use super::map::{Hop, Map};
 use super::options::{Kept, Options};
 use super::outcome::{self, Outcome};
@@ -54,12 +55,13 @@ pub(super) fn search(
         map: Arc::default(),
         learns: false,
         recent_jobs: Vec::new(),
+        late_threads: LateThreads::from_now(),
         walks: 0,
         planned_steps: 0,
         tour_cut: Some(Cut::Unfinished),
         undecided: None,
     };
-    let ended = search.run();
+    let ended = search.run().and_then(|()| search.judge_late_threads());
     if let Err(Stop::Failed(record)) = &ended
         && (reveals_omitted_variable(graph, record) || adapts_to(record))
     {
@@ -139,6 +141,7 @@ struct Search<'a> {
     /// Whether runs are added to the map. A tour that is planned in advance needs none.
     learns: bool,
     recent_jobs: Vec<Job>,
+    late_threads: LateThreads,
     /// Number of walks so far.
     walks: u64,
     /// Number of steps at which the current phase will have ended, at the earliest.
@@ -227,7 +230,21 @@ impl Search<'_> {
             return Ok(());
         }
         let jobs = self.recent_jobs.iter().map(|job| Job { pace: Pace::Hurried, ..job.clone() }).collect();
-        let (runs, stop) = self.perform(jobs, Mode::Search);
+        self.perform_without_coverage(jobs, Mode::Search)
+    }
+
+    /// Waits for the threads that the last runs have left behind, and looks for the cause of their panics.
+    fn judge_late_threads(&mut self) -> Result<(), Stop> {
+        if self.context.machine.schedules_threads() {
+            return Ok(());
+        }
+        self.late_threads.wait();
+        // The verdict needs this even after the time limit, as it needs the decoys.
+        self.perform_without_coverage(Vec::new(), Mode::Decoys)
+    }
+
+    fn perform_without_coverage(&mut self, jobs: Vec<Job>, mode: Mode) -> Result<(), Stop> {
+        let (runs, stop) = self.perform(jobs, mode);
         match runs.into_iter().find(|run| run.record.ends_search()) {
             Some(failed) => Err(Stop::Failed(Box::new(failed.record))),
             None => stop.map_or(Ok(()), Err),
@@ -498,7 +515,7 @@ impl Search<'_> {
                 );
             }
             Err(Stop::Timeout) if is_sample => {
-                let ended = self.try_decoys();
+                let ended = self.try_decoys().and_then(|()| self.judge_late_threads());
                 return self.verdict(ended);
             }
             Err(Stop::Timeout) => {
