@@ -36,8 +36,8 @@ pub use serde;
 pub mod check {
     pub use proofmark_check::{
         ActionCoverage, Asymmetry, Collision, Compared, Comparison, Counterexample, Cut, Details, Engine, Finding,
-        Fingerprint, Identity, Options, Outcome, Progress, PropertyOutcome, SearchStrategy, Step, Traversal, Undecided,
-        Watch, check,
+        Fingerprint, Identity, Options, Outcome, Phase, Progress, PropertyOutcome, SearchStrategy, Step, Traversal,
+        Undecided, Watch, check,
     };
 }
 

@@ -2,7 +2,7 @@
 
 use crate::common::random::{graphs, of_behaviours, of_states_and_steps};
 use crate::common::{Claim, Graph, NAMES, Toy, check_all, check_watched, naive, one_thread, property, verdict_of};
-use proofmark_harness::check::{Cut, Engine, Options, Outcome, Progress, Watch, check};
+use proofmark_harness::check::{Cut, Engine, Options, Outcome, Phase, Progress, Watch, check};
 use proofmark_harness::memory;
 use proofmark_vocabulary::Plain;
 use proptest::prelude::*;
@@ -17,7 +17,7 @@ use std::time::Duration;
 struct Impatient {
     patience: u64,
     asked: AtomicU64,
-    phase: Option<&'static str>,
+    phase: Option<Phase>,
 }
 
 impl Watch for Impatient {
@@ -233,7 +233,7 @@ fn ring(states: u32) -> Graph {
 fn judging_behaviours_is_ended_too() {
     let ring = ring(20_000);
     let [in_range, passes_5, returns, settles, ..] = NAMES;
-    let watch = Impatient { patience: u64::MAX / 2, phase: Some("liveness"), ..Impatient::default() };
+    let watch = Impatient { patience: u64::MAX / 2, phase: Some(Phase::Liveness), ..Impatient::default() };
     let outcome = check_watched(&ring, &one_thread(), &watch);
     assert_eq!(outcome.cut, Some(Cut::Interrupted));
     assert_eq!(outcome.distinct, 20_000);

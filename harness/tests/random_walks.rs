@@ -1,7 +1,9 @@
 //! Random simulation: the bugs that it finds, its counterexamples, its determinism and its limits.
 
 use proofmark_check::simulate::{Simulated, Walks, simulate};
-use proofmark_check::{AnyModel, Counterexample, Cut, Details, Finding, Options, Progress, Watch, check, panics};
+use proofmark_check::{
+    AnyModel, Counterexample, Cut, Details, Finding, Options, Phase, Progress, Watch, check, panics,
+};
 use proofmark_vocabulary::{Describe, Fairness, Model, Plain, Property, Refinement, Temporal, Value};
 use proptest::prelude::*;
 use std::collections::HashSet;
@@ -348,13 +350,13 @@ fn a_timeout_ends_endless_walks() {
 /// A watch that interrupts at the first report.
 #[derive(Default)]
 struct Impatient {
-    phase: Mutex<&'static str>,
+    phase: Mutex<Option<Phase>>,
     has_details: AtomicBool,
 }
 
 impl Watch for Impatient {
     fn progress(&self, progress: &Progress) {
-        *self.phase.lock().unwrap() = progress.phase;
+        *self.phase.lock().unwrap() = Some(progress.phase);
     }
 
     fn details(&self, details: &dyn Fn() -> Details) {
@@ -373,7 +375,7 @@ fn the_watch_is_told_and_interrupts_within_a_walk() {
     let simulated = simulate(&model, &|name| name == "true", &threads(1), &walks(0, None, u64::MAX), &watch).unwrap();
     assert_eq!(simulated.outcome.cut, Some(Cut::Interrupted));
     assert_eq!(simulated.reason, "interrupted after 0 random walks");
-    assert_eq!(*watch.phase.lock().unwrap(), "walks");
+    assert_eq!(*watch.phase.lock().unwrap(), Some(Phase::Walks));
 }
 
 /// Walks share only their first few states, so nearly all of the 1.2 million are distinct.

@@ -33,7 +33,8 @@ pub struct Constants(BTreeMap<&'static str, Value>);
 /// Error for constants that were refused. Its text lists the constants of the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConstantError {
-    message: String,
+    problem: String,
+    details: Vec<String>,
 }
 
 impl Constants {
@@ -129,7 +130,8 @@ impl Constant {
 
     fn refuse(&self, text: &str) -> ConstantError {
         let Self { name, domain, about } = self;
-        ConstantError::new(format!("`{name}` cannot be `{text}`: it is {domain}\n  {name}: {about}"))
+        let problem = format!("`{name}` cannot be `{text}`: it is {domain}");
+        ConstantError { problem, details: vec![format!("{name}: {about}")] }
     }
 }
 
@@ -144,15 +146,22 @@ impl ConstantError {
     /// Returns an error for constants that are valid alone but not together, such as a quorum larger than the number of
     /// acceptors.
     pub fn new(message: impl Into<String>) -> Self {
-        Self { message: message.into() }
+        Self { problem: message.into(), details: Vec::new() }
+    }
+
+    /// Returns the first line, which says what is wrong.
+    pub fn problem(&self) -> &str {
+        &self.problem
+    }
+
+    /// Returns the lines below the problem, which describe constants.
+    pub fn details(&self) -> &[String] {
+        &self.details
     }
 
     fn with_list(what: &str, declared: &[Constant]) -> Self {
-        if declared.is_empty() {
-            return Self { message: format!("{what}; it has no constants") };
-        }
-        let lines: Vec<_> = declared.iter().map(|constant| format!("\n  {constant}")).collect();
-        Self { message: format!("{what}; its constants are:{}", lines.concat()) }
+        let lead = if declared.is_empty() { "it has no constants" } else { "its constants are:" };
+        Self { problem: format!("{what}; {lead}"), details: declared.iter().map(ToString::to_string).collect() }
     }
 }
 
@@ -174,7 +183,8 @@ impl fmt::Display for Domain {
 
 impl fmt::Display for ConstantError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.message)
+        f.write_str(&self.problem)?;
+        self.details.iter().try_for_each(|line| write!(f, "\n  {line}"))
     }
 }
 

@@ -70,10 +70,11 @@ impl Wrong {
 
     /// Returns the error for a name or a constant at that place which does not exist or does not fit.
     pub fn from_input_error(error: &InputError, place: Range<usize>) -> Self {
-        let shown = error.to_string();
-        // Without a list of what there is, each part exists and they do not go together: the text says why.
-        let (what, more) = shown.split_once('\n').unwrap_or(("invalid constants", &shown));
-        Self::new(what, more.trim(), place)
+        match error.details() {
+            // Without a list of what there is, each part exists and they do not go together: the text says why.
+            [] => Self::new("invalid constants", error.problem(), place),
+            details => Self::new(error.problem(), details.join("\n  "), place),
+        }
     }
 
     /// Adds lines below the excerpt, such as what to do.

@@ -4,12 +4,32 @@ use std::fmt;
 
 /// Error for a name or value that does not exist or does not fit. Its text says what is wrong and what exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InputError(String);
+pub struct InputError {
+    problem: String,
+    details: Vec<String>,
+}
 
 impl InputError {
     /// Returns an error with this text.
     pub fn new(text: impl Into<String>) -> Self {
-        Self(text.into())
+        Self { problem: text.into(), details: Vec::new() }
+    }
+
+    /// Adds lines below the problem, such as what exists or what to do.
+    #[must_use]
+    pub fn with(mut self, details: impl IntoIterator<Item = String>) -> Self {
+        self.details.extend(details);
+        self
+    }
+
+    /// Returns the first line, which says what is wrong.
+    pub fn problem(&self) -> &str {
+        &self.problem
+    }
+
+    /// Returns the lines below the problem.
+    pub fn details(&self) -> &[String] {
+        &self.details
     }
 
     /// Returns an error for a name that does not exist. It lists those that do, and suggests a similar one.
@@ -25,8 +45,8 @@ impl InputError {
     /// Returns an error like [`unknown`](Self::unknown), with lines that describe what exists in place of its names.
     pub fn unknown_with_list(what: &str, name: &str, existing: &[&str], lines: &[String]) -> Self {
         let near = nearest(name, existing).map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
-        let list = if existing.is_empty() { "there are none".to_owned() } else { lines.join("\n  ") };
-        Self(format!("no {what} is named `{name}`{near}\n  {list}"))
+        let list = if existing.is_empty() { vec!["there are none".to_owned()] } else { lines.to_vec() };
+        Self::new(format!("no {what} is named `{name}`{near}")).with(list)
     }
 }
 
@@ -46,7 +66,8 @@ pub fn is_misspelling(name: &str, known: &str) -> bool {
 
 impl fmt::Display for InputError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)
+        f.write_str(&self.problem)?;
+        self.details.iter().try_for_each(|line| write!(f, "\n  {line}"))
     }
 }
 

@@ -6,4 +6,4 @@ mod progress;
 
 pub use memory_limit::MemoryLimit;
 pub use options::{Engine, Fingerprint, Identity, Options, SearchStrategy};
-pub use progress::{Details, Progress, Watch};
+pub use progress::{Details, Phase, Progress, Watch};

@@ -52,7 +52,7 @@ pub mod state_space;
 
 pub use check::check;
 pub use collections::{distinct, intern};
-pub use control::{Details, Engine, Fingerprint, Identity, Options, Progress, SearchStrategy, Watch};
+pub use control::{Details, Engine, Fingerprint, Identity, Options, Phase, Progress, SearchStrategy, Watch};
 pub use display::{state_text, text};
 pub use liveness::{LEFT, PENDING};
 pub use model::{AnyAction, AnyModel, AnyState, behaviour, twin, two_of_one_name};

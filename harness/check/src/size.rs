@@ -7,7 +7,7 @@ mod actions;
 mod multipliers;
 mod variables;
 
-use crate::control::{Options, Progress, Watch};
+use crate::control::{Options, Phase, Progress, Watch};
 use crate::display::state_text::{is_of_actors, with_names};
 use crate::identity::fingerprint;
 use crate::model::{AnyModel, AnyState};
@@ -173,7 +173,7 @@ impl Pass<'_> {
         }
         let (memory, distinct, depth) = (memory::resident(), analysed as u64, self.levels.len() as u64 + 1);
         let (generated, queue) = (self.kinds.steps(), Some((self.found - analysed) as u64));
-        self.watch.progress(&Progress { phase: "states", generated, distinct, queue, depth, memory, elapsed });
+        self.watch.progress(&Progress { phase: Phase::States, generated, distinct, queue, depth, memory, elapsed });
         self.options.memory.filter(|&limit| memory > limit).map_or(Ok(()), |limit| Err(Cut::Memory(limit)))
     }
 

@@ -114,7 +114,7 @@ impl Watch for LiveCheck {
         let rate = progress.distinct.saturating_sub(distinct) as f64 / since.as_secs_f64();
         self.status.send_modify(|status| {
             status.progress = Some(ProgressView {
-                phase: progress.phase,
+                phase: progress.phase.name(),
                 generated: progress.generated,
                 distinct: progress.distinct,
                 queue: progress.queue,

@@ -20,5 +20,6 @@ pub fn choose_constants(
     }
 
     let set = set.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    Constants::choose(declared, start, set).map_err(|refused| InputError::new(format!("{model}: {refused}")))
+    Constants::choose(declared, start, set)
+        .map_err(|refused| InputError::new(format!("{model}: {}", refused.problem())).with(refused.details().to_vec()))
 }

@@ -103,7 +103,7 @@ fn named<'a>(registry: &'a Registry, name: &str) -> Result<&'a SystemEntry, Inpu
             } else {
                 String::new()
             };
-            Err(InputError::new(format!("{name} is a model, and no code is linked to it{advice}\n  {systems}")))
+            Err(InputError::new(format!("{name} is a model, and no code is linked to it{advice}")).with([systems]))
         }
         several => {
             let names: Vec<_> = several.iter().map(|system| system.name).collect();

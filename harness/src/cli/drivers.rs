@@ -10,7 +10,7 @@ use super::session::{Session, warn_about_comparison};
 use super::watch::Watcher;
 use super::{CommandResult, Failure, exit, guarded, interrupt};
 use proofmark_check::verdict::{self, Judgement};
-use proofmark_check::{Fingerprint, Identity, Options, Progress, Watch};
+use proofmark_check::{Fingerprint, Identity, Options, Phase, Progress, Watch};
 use proofmark_conform::gaps::Accepted;
 use proofmark_conform::links;
 use proofmark_engine::internal::link::{Divergence, Link, RunsProgress};
@@ -158,7 +158,7 @@ struct StepWatcher(Watcher);
 impl Watch for StepWatcher {
     fn progress(&self, progress: &Progress) {
         if let Some(runs) = RunsProgress::of(progress) {
-            self.0.progress(&Progress { phase: "steps", distinct: runs.steps, ..*progress });
+            self.0.progress(&Progress { phase: Phase::Steps, distinct: runs.steps, ..*progress });
         } else {
             self.0.progress(progress);
         }

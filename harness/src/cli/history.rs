@@ -14,7 +14,7 @@ use super::{CommandResult, Failure, args, exit, interrupt};
 use crate::report::histories::{CheckedHistory, HistoryReport};
 use crate::report::{format, write_atomically};
 use checker::{Checker, Rules};
-use proofmark_check::{Progress, Watch, memory};
+use proofmark_check::{Phase, Progress, Watch, memory};
 use proofmark_conform::history::{
     Anomaly, CheckResult, HistoryError, Limits, Operation, Order, RecordedHistory, Validity, page,
 };
@@ -194,7 +194,7 @@ fn within_limits<T>(args: &History, watcher: Watcher, work: impl FnOnce(&Limits,
         if let Some(most) = most_memory.filter(|&most| memory > most) {
             limits.stop(&format!("The memory limit of {} was reached.", format::bytes(most)));
         }
-        let (phase, queue) = (if has_read.load(Ordering::Relaxed) { "steps" } else { "events" }, None);
+        let (phase, queue) = (if has_read.load(Ordering::Relaxed) { Phase::Steps } else { Phase::Events }, None);
         watcher.progress(&Progress { phase, generated: steps, distinct: steps, queue, depth: 0, memory, elapsed });
     };
     poll();

@@ -9,7 +9,7 @@ mod verify;
 use super::*;
 use clap::CommandFactory;
 use proofmark_check::verdict::{Judgement, PropertyVerdict, Verdict};
-use proofmark_check::{self as check, Engine, Options, Progress, Watch};
+use proofmark_check::{self as check, Engine, Options, Phase, Progress, Watch};
 use proofmark_vocabulary::{Model, Plain, Property};
 use std::sync::Arc;
 use std::time::Duration;
@@ -235,7 +235,7 @@ fn a_registry_that_makes_no_sense_is_refused() {
 fn a_plain_line_of_progress_comes_every_ten_seconds() {
     let watcher = watch::Watcher::new("toy at ci".to_owned(), true, None);
     let at = |seconds: u64, distinct: u64, queue: u64| Progress {
-        phase: "states",
+        phase: Phase::States,
         generated: 3 * distinct,
         distinct,
         queue: Some(queue),
@@ -267,7 +267,7 @@ fn a_violation_is_told_while_the_search_goes_on() {
     let details = || check::Details { actions: Vec::new(), decided: decided.clone() };
     let told_after = |seconds| {
         let (distinct, elapsed) = (1, Duration::from_secs(seconds));
-        let (phase, queue, generated, depth, memory) = ("states", None, 1, 1, 1);
+        let (phase, queue, generated, depth, memory) = (Phase::States, None, 1, 1, 1);
         watcher.progress(&Progress { phase, generated, distinct, queue, depth, memory, elapsed });
         watcher.new_violations(&details)
     };

@@ -5,7 +5,7 @@ use super::interrupt;
 use super::output::{BAD, note, plain};
 use crate::report::format::{bytes, count, duration, rate};
 use indicatif::{ProgressBar, ProgressStyle};
-use proofmark_check::{Details, Progress, Watch};
+use proofmark_check::{Details, Phase, Progress, Watch};
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
 use std::sync::{Mutex, PoisonError};
@@ -102,20 +102,16 @@ impl Watcher {
             };
             format!(", queue {} and {trend}", count(queue))
         });
-        let what = if matches!(progress.phase, "runs" | "cases" | "walks" | "steps" | "events") {
-            progress.phase
-        } else {
-            "states"
-        };
+        let what = if progress.phase == Phase::Liveness { Phase::States } else { progress.phase }.name();
         let doing = match progress.phase {
-            "states" => format!("{rate} states/s{queue}, depth {}", count(progress.depth)),
+            Phase::States => format!("{rate} states/s{queue}, depth {}", count(progress.depth)),
+            Phase::Liveness => "checking liveness".to_owned(),
             // How many there are to be is known.
-            "runs" => format!("{rate} runs/s, {} to go", count(progress.queue.unwrap_or_default())),
-            "walks" => format!("{rate} walks/s, {} steps", count(progress.generated)),
-            "steps" => format!("{rate} steps/s"),
-            "events" => format!("reading {rate} events/s"),
-            "cases" => format!("{} to go", count(progress.queue.unwrap_or_default())),
-            other => format!("checking {other}"),
+            Phase::Runs => format!("{rate} runs/s, {} to go", count(progress.queue.unwrap_or_default())),
+            Phase::Walks => format!("{rate} walks/s, {} steps", count(progress.generated)),
+            Phase::Steps => format!("{rate} steps/s"),
+            Phase::Events => format!("reading {rate} events/s"),
+            Phase::Cases => format!("{} to go", count(progress.queue.unwrap_or_default())),
         };
         let line = format!(
             "{}: {} {what}, {doing}, {}, {}",

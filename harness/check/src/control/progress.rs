@@ -5,9 +5,8 @@ use std::time::Duration;
 /// Progress of a search.
 #[derive(Clone, Copy, Debug)]
 pub struct Progress {
-    /// Current phase: `"states"` while exploring, then `"liveness"`; `"runs"` of the simulator and `"cases"` of
-    /// concurrent code, which are counted as if they were states.
-    pub phase: &'static str,
+    /// The current work, which decides what the counts mean.
+    pub phase: Phase,
     /// Steps generated so far.
     pub generated: u64,
     /// Distinct states found so far.
@@ -20,6 +19,40 @@ pub struct Progress {
     pub memory: u64,
     /// Time since the search began.
     pub elapsed: Duration,
+}
+
+/// The work whose progress is reported. Runs, cases, walks, steps and events are counted as if they were states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// The search for states.
+    States,
+    /// The judging of liveness properties, after that search.
+    Liveness,
+    /// Random walks through a model.
+    Walks,
+    /// Runs of the code under test.
+    Runs,
+    /// Cases of concurrent code.
+    Cases,
+    /// Steps of a driver, or of the check of a history.
+    Steps,
+    /// The reading of a history.
+    Events,
+}
+
+impl Phase {
+    /// Returns its name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::States => "states",
+            Self::Liveness => "liveness",
+            Self::Walks => "walks",
+            Self::Runs => "runs",
+            Self::Cases => "cases",
+            Self::Steps => "steps",
+            Self::Events => "events",
+        }
+    }
 }
 
 /// Coverage and decided properties of a search so far.

@@ -7,7 +7,7 @@
 use super::failure::Failed;
 use super::sorted_retry::Observed;
 use super::state::SearchState;
-use crate::control::Details;
+use crate::control::{Details, Phase};
 use crate::identity::collision_probability;
 use crate::liveness::{Coverage, Form, Graph, GraphClaim, Stopped, counterexample, needs_probe, probe_beyond_boundary};
 use crate::model::Evidence;
@@ -210,7 +210,7 @@ impl Liveness<'_, '_> {
         let stop = now_and_then(must_stop);
         let model = self.search.model().original();
         for claim in self.claims {
-            self.search.watch.progress(&self.search.progress_in("liveness"));
+            self.search.watch.progress(&self.search.progress_in(Phase::Liveness));
             let Ok(violation) = counterexample(self.graph, &claim.form, &self.initial, &stop) else {
                 return Ok(Some(cut()));
             };

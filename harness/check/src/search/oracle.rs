@@ -12,7 +12,7 @@
 
 use super::failure::Failed;
 use super::sorted_retry::{Observed, Steady, in_any_order};
-use crate::control::{Fingerprint, Options, Progress, Watch};
+use crate::control::{Fingerprint, Options, Phase, Progress, Watch};
 use crate::identity::{Print, Table, collision_probability, fingerprint};
 use crate::model::{
     AnyAction, AnyModel, AnyState, Claims, DEADLOCK, Order, OrderedModel, StepClaim, Unsteady, successors,
@@ -61,7 +61,7 @@ fn search(oracle: Oracle, options: &Options, watch: &dyn Watch, observed: &mut O
         std::thread::sleep(pause);
         pause = (pause * 2).min(Duration::from_millis(20));
         let progress = Progress {
-            phase: "states",
+            phase: Phase::States,
             generated: checker.state_count() as u64,
             distinct: checker.unique_state_count() as u64,
             queue: None,

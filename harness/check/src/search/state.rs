@@ -5,7 +5,7 @@ use super::piece_report::{PieceReport, Tally};
 use super::round::{Round, Stop, print};
 use super::sorted_retry::{Levels, Observed};
 use super::visited::PARTITIONS;
-use crate::control::{Details, Options, Progress, Watch};
+use crate::control::{Details, Options, Phase, Progress, Watch};
 use crate::identity::{Key, Print, Sample};
 use crate::liveness::Graph;
 use crate::model::{AnyModel, AnyState, Claims, Findings, Order, OrderedModel, Unsteady};
@@ -210,7 +210,7 @@ impl<'a> SearchState<'a> {
 
     /// Reports the progress to the watch.
     pub(crate) fn report_progress(&self) {
-        self.watch.progress(&self.progress_in("states"));
+        self.watch.progress(&self.progress_in(Phase::States));
         self.watch.details(&|| self.details());
     }
 
@@ -299,7 +299,7 @@ impl<'a> SearchState<'a> {
         (self.options.fail_fast && violations.next().is_some()).then_some(Cut::FirstViolation)
     }
 
-    pub(crate) fn progress_in(&self, phase: &'static str) -> Progress {
+    pub(crate) fn progress_in(&self, phase: Phase) -> Progress {
         Progress {
             phase,
             generated: self.tally.generated,

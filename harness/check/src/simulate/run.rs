@@ -7,7 +7,7 @@ use super::sample::Sample;
 use super::trace::Trace;
 use super::walker::{Panic, Plan, Walked};
 use super::{Minimised, Simulated, Summary, Walks};
-use crate::control::{Details, Options, Progress, Watch};
+use crate::control::{Details, Options, Phase, Progress, Watch};
 use crate::identity::{Key, Table};
 use crate::model::behaviour::Replay;
 use crate::model::{AnyModel, AnyState, Claims, Order, OrderedModel};
@@ -240,7 +240,7 @@ impl Simulation<'_> {
         self.reported = Instant::now();
         let totals = &self.totals;
         self.watch.progress(&Progress {
-            phase: "walks",
+            phase: Phase::Walks,
             generated: totals.started + totals.steps,
             distinct: totals.finished,
             queue: plan.walks.count.map(|count| count - totals.finished),

@@ -9,7 +9,7 @@ use proofmark_base::parallel::filter_map;
 use proofmark_base::process::{self, Output, Termination, describe_exit, is_killed};
 use proofmark_check::memory;
 use proofmark_check::text::plural;
-use proofmark_check::{Progress, Watch};
+use proofmark_check::{Phase, Progress, Watch};
 use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -115,7 +115,7 @@ impl Runner {
         let progress = || {
             let done = done.load(Ordering::Relaxed);
             watch.progress(&Progress {
-                phase: "cases",
+                phase: Phase::Cases,
                 generated: 0,
                 distinct: done,
                 queue: Some(cases.len() as u64 - done),

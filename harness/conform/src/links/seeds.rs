@@ -1,7 +1,7 @@
 //! Checks the simulated runs of many seeds in parallel.
 
 use proofmark_check::panics::isolate;
-use proofmark_check::{Progress, Watch, memory};
+use proofmark_check::{Phase, Progress, Watch, memory};
 use proofmark_input::names::InputError;
 use rayon::prelude::*;
 use std::ops::{ControlFlow, Range};
@@ -31,7 +31,7 @@ pub fn judge_seeds<R: Send>(
         let batch = left.start..left.end.min(left.start.saturating_add(BATCH));
         left.start = batch.end;
         watch.progress(&Progress {
-            phase: "runs",
+            phase: Phase::Runs,
             generated: steps,
             distinct: left.start - seeds.start,
             queue: Some(seeds.end - left.start),

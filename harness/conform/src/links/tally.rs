@@ -9,7 +9,7 @@ use crate::trace::TraceCoverage;
 use proofmark_base::Verdict;
 use proofmark_check::counterexample_file::Saved;
 use proofmark_check::internal::compact;
-use proofmark_check::{Progress, Watch, memory};
+use proofmark_check::{Phase, Progress, Watch, memory};
 use proofmark_core::Core;
 use proofmark_history::Drawing;
 use proofmark_input::names::InputError;
@@ -130,7 +130,7 @@ impl Seeds<'_> {
             done += batch.end;
             stopped = done < all && watch.interrupted();
             watch.progress(&Progress {
-                phase: "runs",
+                phase: Phase::Runs,
                 generated: tallies.values().map(|tally| tally.steps).max().unwrap_or_default(),
                 distinct: done,
                 queue: Some(all - done),

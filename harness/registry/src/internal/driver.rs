@@ -67,10 +67,8 @@ pub(crate) fn of_file<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a D
         [entry] => Ok(entry),
         _ => {
             let names: Vec<_> = candidates.iter().map(|entry| entry.name).collect();
-            Err(InputError::new(format!(
-                "several drivers have the model `{name}`\n  write one of these here, or in the test's `Config::name`: {}",
-                names.join(", ")
-            )))
+            let advice = format!("write one of these here, or in the test's `Config::name`: {}", names.join(", "));
+            Err(InputError::new(format!("several drivers have the model `{name}`")).with([advice]))
         }
     }
 }

@@ -124,9 +124,8 @@ pub(crate) fn model_of<'a>(registry: &'a Registry, saved: &Saved) -> Result<&'a 
         } else {
             format!("the kind `{}`", saved.kind)
         };
-        return Err(InputError::new(format!(
-            "only its test can repeat a failure of {source}\n  add this file to that test as a pin"
-        )));
+        let advice = "add this file to that test as a pin".to_owned();
+        return Err(InputError::new(format!("only its test can repeat a failure of {source}")).with([advice]));
     }
     if saved.kind == driver::KIND {
         return registry.find(driver::of_file(registry, saved)?.name);

@@ -191,13 +191,12 @@ fn parse_file(path: &Path, text: &str) -> std::result::Result<Vec<Setting>, Wron
 
 fn unknown_key(key: &str, flags: &[Arg]) -> InputError {
     if ONE_TIME.contains(&key) {
-        return InputError::new(format!("`{key}` cannot be a setting\n{}", only_on_command_line(key)));
+        return InputError::new(format!("`{key}` cannot be a setting")).with([only_on_command_line(key)]);
     }
     let spelled = key.to_lowercase().replace('_', "-");
     match flags.iter().map(name).find(|name| *name == spelled.trim_start_matches("proofmark-").trim_matches('-')) {
-        Some(name) => {
-            InputError::new(format!("no setting is named `{key}`; did you mean `{name}`?\nnamed like --{name}"))
-        }
+        Some(name) => InputError::new(format!("no setting is named `{key}`; did you mean `{name}`?"))
+            .with([format!("named like --{name}")]),
         None => InputError::unknown("setting", key, flags.iter().map(name)),
     }
 }
@@ -245,7 +244,8 @@ fn explain(flag: &Arg, value: &OsStr, error: &clap::Error) -> String {
         return error.source().map_or_else(|| error.kind().to_string(), ToString::to_string);
     }
     let names = possible.iter().map(clap::builder::PossibleValue::get_name);
-    InputError::unknown(name(flag), &value.to_string_lossy(), names).to_string().replace("\n  ", " (") + ")"
+    let unknown = InputError::unknown(name(flag), &value.to_string_lossy(), names);
+    format!("{} ({})", unknown.problem(), unknown.details().join("; "))
 }
 
 /// Returns whether clap refuses two flags together.

@@ -17,7 +17,7 @@ use of_run::Chain;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::internal::debug_line;
-use proofmark_check::{AnyAction, AnyModel, AnyState, Progress, Watch, memory};
+use proofmark_check::{AnyAction, AnyModel, AnyState, Phase, Progress, Watch, memory};
 use proofmark_vocabulary::Model;
 use std::collections::{HashMap, VecDeque};
 use std::fmt::{self, Debug};
@@ -200,7 +200,7 @@ impl Graph {
             if generated >= next_report {
                 next_report = generated + REPORT_EDGES;
                 let progress = Progress {
-                    phase: "states",
+                    phase: Phase::States,
                     generated,
                     distinct: graph.nodes.len() as u64,
                     queue: None,

@@ -1,9 +1,9 @@
 //! The progress of a link's runs.
 
-use proofmark_check::Progress;
+use proofmark_check::{Phase, Progress};
 use std::time::Duration;
 
-/// The progress of the runs. A [`Watch`](proofmark_check::Watch) gets it as a [`Progress`] of the phase `runs`.
+/// The progress of the runs. A [`Watch`](proofmark_check::Watch) gets it as a [`Progress`] of [`Phase::Runs`].
 pub struct RunsProgress {
     /// Number of steps so far.
     pub steps: u64,
@@ -17,15 +17,15 @@ pub struct RunsProgress {
 impl RunsProgress {
     /// Returns `None` for the progress of the model's own search.
     pub fn of(progress: &Progress) -> Option<Self> {
-        let &Progress { phase: PHASE, generated, distinct, queue, memory, elapsed, .. } = progress else { return None };
+        let &Progress { phase: Phase::Runs, generated, distinct, queue, memory, elapsed, .. } = progress else {
+            return None;
+        };
         Some(Self { steps: generated, runs: distinct, remaining_steps: queue.unwrap_or(0), memory, elapsed })
     }
 
     pub(super) fn for_watch(&self) -> Progress {
         let &Self { steps, runs, remaining_steps, memory, elapsed } = self;
         let queue = Some(remaining_steps);
-        Progress { phase: PHASE, generated: steps, distinct: runs, queue, depth: 0, memory, elapsed }
+        Progress { phase: Phase::Runs, generated: steps, distinct: runs, queue, depth: 0, memory, elapsed }
     }
 }
-
-const PHASE: &str = "runs";
