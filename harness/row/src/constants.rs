@@ -1,7 +1,7 @@
 //! Applies the values that a user has set to the constants of a bound.
 
 use proofmark_input::names::InputError;
-use proofmark_vocabulary::{Constant, Constants, Value};
+use proofmark_vocabulary::{Constant, ConstantError, Constants, Value};
 
 /// Returns the constants of a bound with the changes in `set`.
 ///
@@ -20,6 +20,10 @@ pub fn choose_constants(
     }
 
     let set = set.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    Constants::choose(declared, start, set)
-        .map_err(|refused| InputError::new(format!("{model}: {}", refused.problem())).with(refused.details().to_vec()))
+    Constants::choose(declared, start, set).map_err(|refused| input_error(model, &refused))
+}
+
+/// Returns the error for constants that a model has refused.
+pub(crate) fn input_error(model: &str, refused: &ConstantError) -> InputError {
+    InputError::new(format!("{model}: {}", refused.problem())).with(refused.details().to_vec())
 }

@@ -3,7 +3,7 @@
 //! Everything that a user may get wrong (names, constants, what a bound does not have) is refused when a [`Case`] is
 //! made, before anything runs.
 
-use crate::constants::choose_constants;
+use crate::constants::{choose_constants, input_error};
 use crate::subject::ActorSubject;
 use crate::{Case, Subject};
 use proofmark_check::actors::{Actors, CheckableActor, CheckableHistory};
@@ -151,8 +151,7 @@ impl ModelEntry {
         let bound = self.bound(bound.or(planted.map(|planted| planted.bound)))?.clone();
         let constants = choose_constants(self.name, &self.constants, &bound.constants, set)?;
         let made = std::panic::catch_unwind(AssertUnwindSafe(|| {
-            let subject = (self.build)(&constants, mutant)
-                .map_err(|refused| InputError::new(format!("{}: {refused}", self.name)))?;
+            let subject = (self.build)(&constants, mutant).map_err(|refused| input_error(self.name, &refused))?;
             let mutant = mutant.map(ToOwned::to_owned);
             let case = Case {
                 model: self.name,
