@@ -1,10 +1,12 @@
 //! The code's tasks, threads and thread-locals.
 
 use super::log::Action::{self, Sync};
-use super::log::{Code, Log, Records, correct, fails_with, gaps, performing, steps, with_effect, without_create};
+use super::log::{
+    Code, Log, Records, correct, fails_with, gaps, lossy, performing, steps, with_effect, without_create,
+};
 use super::process::passes_alone;
 use crate::machine::Machine;
-use proofmark_test_support::reports::line_of;
+use proofmark_test_support::reports::{file_in, line_of};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::stateright::Model;
@@ -353,14 +355,20 @@ fn a_detached_thread_that_panics_after_the_drop_fails_its_run() {
             });
             Ok((Code::default(), jobs))
         };
-        let driver = drive!(Log).create(create).walk_steps(100).perform(|(code, jobs), &action, step| {
-            code.apply(action);
-            jobs.send(action)?;
-            step.returns(code.records, |model| *model.after)
-        });
+        let driver = || {
+            drive!(Log).create(create).walk_steps(100).perform(|(code, jobs), &action, step| {
+                code.apply(action);
+                jobs.send(action)?;
+                step.returns(code.records, |model| *model.after)
+            })
+        };
         // A thread that is very late has no steps.
-        let message = fails_with(driver, "Log ");
+        let message = fails_with(driver(), "Log ");
         assert!(message.contains("bad summary") && message.contains(".accept_panic("), "{message}");
+
+        let pin_with_sync = file_in(&fails_with(lossy(), "Log diverges"));
+        let message = fails_with(driver().pin_file(pin_with_sync), "Log diverges");
+        assert!(message.contains("bad summary") && message.contains("pinned in"), "{message}");
     });
 }
 

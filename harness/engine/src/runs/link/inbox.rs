@@ -168,8 +168,8 @@ impl Inbox {
         &self.policy
     }
 
-    /// Adds a panic of the calling thread.
-    pub(super) fn add(&self, panic: &PanicHookInfo<'_>, origin: Origin) {
+    /// Adds a panic of the calling thread. `hold` keeps the run from ending, and is dropped once the inbox does that.
+    pub(super) fn add(&self, panic: &PanicHookInfo<'_>, origin: Origin, hold: impl Sized) {
         let message = message_of(panic.payload()).to_owned();
         let text = text_of(panic);
         let aborts = self.policy.aborts || !can_unwind(panic);
@@ -182,6 +182,7 @@ impl Inbox {
         // A backtrace is slow. The lock keeps the run from ending meanwhile without this panic.
         let mut panics = self.panics();
         self.is_used.store(true, Relaxed);
+        drop(hold);
         let backtrace = if self.backtraces == Backtraces::Reported { backtrace_of_code() } else { None };
         let needs_frames =
             origin == Origin::Call && matches!(self.process, Process::Real(_)) && !self.policy.accepts(&text);

@@ -5,6 +5,7 @@
 use super::conditions::{Conditions, LONG_WAIT, SHORT_WAIT};
 use super::inbox::{Inbox, Process, Report};
 use super::job::{Job, Mode, Monitor};
+use super::late_threads::LateThreads;
 use super::plan::Plan;
 use super::record::{Call, Fatal};
 use super::thread_tags::Claim;
@@ -47,6 +48,8 @@ pub(super) struct ThreadWatch {
     pub(super) claim: Option<Claim>,
     /// The time that they get to panic, both before and after the drop of the code.
     pub(super) wait: Duration,
+    /// If that time is not zero, the threads that may need longer on a busy machine.
+    pub(super) late: Option<LateThreads>,
 }
 
 /// The test's own process, which has no faults.
@@ -78,7 +81,8 @@ impl Machine for Real {
             _ if job.mode == Mode::Detailed && !conditions.wait_for_threads.is_zero() => LONG_WAIT,
             _ => conditions.wait_for_threads,
         };
-        ThreadWatch { claim: Some(Claim::new(inbox, conditions.adopted.clone())), wait }
+        let late = (!wait.is_zero()).then(LateThreads::from_now);
+        ThreadWatch { claim: Some(Claim::new(inbox, conditions.adopted.clone())), wait, late }
     }
 
     fn begin(&self, _: Call, _: &Monitor) {}

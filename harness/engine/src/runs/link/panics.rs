@@ -59,11 +59,11 @@ pub(super) fn tolerate<T>(function: impl FnOnce() -> T) -> Option<T> {
 fn handle(panic: &PanicHookInfo<'_>, previous: &Hook) {
     let inbox = RUN.try_with(|current| current.borrow().0.clone()).ok().flatten();
     match (inbox, ORIGIN.get()) {
-        (Some(inbox), Some(origin)) => inbox.add(panic, origin),
+        (Some(inbox), Some(origin)) => inbox.add(panic, origin, ()),
         (Some(inbox), None) if !inbox.always_aborts() => {}
         (Some(_), None) => previous(panic),
         (None, _) => match thread_tags::owner_of(panic) {
-            Some(inbox) => inbox.add(panic, Origin::Thread),
+            Some((inbox, hold)) => inbox.add(panic, Origin::Thread, hold),
             None => previous(panic),
         },
     }

@@ -115,10 +115,16 @@ impl<'a> Run<'a> {
         }
         // A thread may do its last work once its channel is closed. Its panic is judged at the end of the run.
         if monitor.record().cause.is_none() {
+            let tick = || _ = monitor.calls.fetch_add(1, Ordering::Relaxed);
             let _ = self.await_threads(&|| {
-                monitor.calls.fetch_add(1, Ordering::Relaxed);
+                tick();
                 Ok(())
             });
+            if let Some(late) = &self.threads.late
+                && !inbox.has_failed()
+            {
+                late.wait(&tick);
+            }
         }
         self.threads.claim = None;
 

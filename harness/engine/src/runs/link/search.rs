@@ -238,7 +238,10 @@ impl Search<'_> {
         if self.context.machine.schedules_threads() {
             return Ok(());
         }
-        self.late_threads.wait();
+        let start = Instant::now();
+        self.late_threads.wait(&|| {});
+        // Other tests may have caused the wait, so it must not use up the time limit.
+        self.start += start.elapsed();
         // The verdict needs this even after the time limit, as it needs the decoys.
         self.perform_without_coverage(Vec::new(), Mode::Decoys)
     }

@@ -66,11 +66,11 @@ pub(super) fn release(inbox: &Arc<Inbox>) {
     registry().owners.retain(|owner| !Arc::ptr_eq(&owner.inbox, inbox));
 }
 
-/// Returns the inbox for a panic of the calling thread, or else notes whether it is a stray.
-pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<Arc<Inbox>> {
+/// Returns the inbox for a panic of the calling thread, or else notes whether it is a stray. The run cannot end its
+/// claim until the second value is dropped, so the panic cannot arrive after the run has been judged.
+pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<(Arc<Inbox>, impl Sized + use<>)> {
     let tag = tag().filter(|tag| TAGS.contains(tag));
-    // The name of a test is a path, unlike `tokio-runtime-worker` or `async-std/runtime`.
-    let is_of_pool = thread::current().name().is_some_and(|name| name.contains(['-', '/', ' ']));
+    let is_of_pool = thread::current().name().is_some_and(is_name_of_pool);
     if tag.is_none() && !is_of_pool {
         return None;
     }
@@ -79,7 +79,7 @@ pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<Arc<Inbox>> {
     let mut registry = registry();
     let is_owner = |owner: &&Owner| Some(owner.tag) == tag || owner.adopted.as_ref() == Some(&place);
     if let Some(owner) = registry.owners.iter().find(is_owner) {
-        return Some(Arc::clone(&owner.inbox));
+        return Some((Arc::clone(&owner.inbox), registry));
     }
     let message = message_of(panic.payload());
     if is_at_closed_channel(message) {
@@ -95,6 +95,11 @@ pub(super) fn owner_of(panic: &PanicHookInfo<'_>) -> Option<Arc<Inbox>> {
     };
     registry.strays.insert(place, stray);
     None
+}
+
+/// Returns whether a thread's name is like `tokio-runtime-worker` or `async-std/runtime`. That of a test is a path.
+pub(super) fn is_name_of_pool(name: &str) -> bool {
+    name.contains(['-', '/', ' '])
 }
 
 /// Returns the number of strays in this process so far.
