@@ -149,7 +149,7 @@ impl Check<'_> {
             refuse_omission(omitted, self.claims)?;
         }
         let search = |table: &Arc<Table>, watch: &dyn Watch| self.search(Some(table), watch, abandoned);
-        let exactly = |known| search_exactly(&search, known, self.options, self.watch);
+        let exactly = |known| search_exactly(self.any, &search, known, self.options, self.watch);
         // Stateright's search has no levels to sample, so it compares all states.
         if hash_omits.is_none() && (identity != Identity::Fingerprints || engine == Engine::Stateright) {
             return exactly(None);
@@ -242,15 +242,16 @@ type WithTable<'a> = dyn Fn(&Arc<Table>, &dyn Watch) -> Result<Steady, String> +
 
 /// Searches with a table of all states. `known` is the collision that an earlier search has found.
 fn search_exactly(
+    any: &AnyModel,
     search: &WithTable<'_>,
     known: Option<Collision>,
     options: &Options,
     watch: &dyn Watch,
 ) -> Result<Outcome, String> {
-    let mut table = Arc::new(Table::new(true));
+    let mut table = Arc::new(Table::new(any, true));
     let mut ended = search(&table, &WhileUsable { table: &table, watch })?;
     if table.may_have_duplicates() {
-        table = Arc::new(Table::new(false));
+        table = Arc::new(Table::new(any, false));
         ended = search(&table, &WhileUsable { table: &table, watch })?;
     }
     let Ok(mut outcome) = ended else { unreachable!("an exact search has no sample") };
@@ -304,4 +305,4 @@ fn with_stepper<D: Describe>(
 }
 
 /// Number of states from which a search does not wait until they are freed.
-const MANY_STATES: u64 = 1 << 16;
+const MANY_STATES: u64 = 1 << 11;

@@ -8,6 +8,7 @@ mod faults;
 mod properties;
 mod query;
 mod state_list;
+mod stored;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
 pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of, with_query};
@@ -16,4 +17,5 @@ pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
 pub(crate) use properties::{Claims, Evidence, Findings, StateClaim, StepClaim};
 pub use properties::{DEADLOCK, twin, two_of_one_name};
 pub use query::{FoundPaths, Query, Sought};
-pub(crate) use state_list::StateList;
+pub(crate) use state_list::{SharedStates, StateList};
+pub(crate) use stored::Stored;

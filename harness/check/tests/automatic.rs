@@ -183,14 +183,14 @@ fn a_dead_end_after_the_goal_is_no_violation() {
     }
 }
 
-/// The pause uses up the first turn of the depth-first search, which has by then visited the ends of all random walks.
+/// The pause uses up the first turn of the depth-first search, which has by then visited most of the random walks.
 #[test]
 fn a_model_of_ordinary_size_is_not_searched_breadth_first_too() {
-    const SIDE: u64 = 120;
+    const SIDE: u64 = 220;
     let expanded = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&expanded);
     let graph = Graph::square(SIDE).observing(move |_| {
-        if counter.fetch_add(1, Relaxed) == 12_000 {
+        if counter.fetch_add(1, Relaxed) == 40_000 {
             std::thread::sleep(Duration::from_millis(150));
         }
     });

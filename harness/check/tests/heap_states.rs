@@ -37,15 +37,20 @@ fn a_search_copies_few_states_and_computes_few_twice() {
     }
 }
 
-/// Only the first 2,048 states or so are computed twice.
+/// Only the first 2,048 states or so are computed twice, and the table shares the others with the search.
 #[test]
-fn a_test_computes_and_copies_each_state_once() {
+fn a_test_computes_each_state_once_and_copies_few() {
     for (size, count) in [(8_000, 1), (20_000, 3), (100_000, 1)] {
         let counts = counts(tree(size, 2), size, &of_test(threads(count)));
-        for count in [counts.steps.load(Relaxed), counts.copies.load(Relaxed)] {
-            assert!(count < size + size / 20 + 4_000, "{count} steps or copies for {size} states");
-        }
+        assert!(counts.steps.load(Relaxed) < size + size / 20 + 4_000, "{counts:?} for {size} states");
+        assert!(counts.copies.load(Relaxed) < size / 100 + 3_000, "{counts:?} for {size} states");
     }
+}
+
+#[test]
+fn an_exact_search_keeps_large_families_without_copies() {
+    let counts = counts(tree(168_421, 20), 168_421, &threads(2));
+    assert!(counts.copies.load(Relaxed) < 100 && counts.steps.load(Relaxed) < 220_000, "{counts:?}");
 }
 
 /// The last level has 160,000 states, with 8,000 parents.

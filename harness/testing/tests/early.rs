@@ -32,7 +32,8 @@ fn a_dead_end_after_one_step_in_a_huge_model_is_found() {
 #[test]
 fn a_model_of_ordinary_size_is_searched_once() {
     let (model, expansions) = counters(20);
-    let states = check!(model.always("fine", |_, _| true)).distinct_states;
+    // Each thread computes its first states twice.
+    let states = check!(model.always("fine", |_, _| true), Config::new().threads(2)).distinct_states;
     let expansions = expansions.load(Relaxed);
     assert!(expansions < states * 3 / 2, "{expansions} expansions of {states} states");
 }

@@ -7,7 +7,7 @@
 use super::depth_first::judge;
 use super::probes::Probes;
 use super::{Abandoned, Check};
-use crate::control::{Options, SearchStrategy};
+use crate::control::SearchStrategy;
 use crate::liveness::GraphClaim;
 use crate::results::{Cut, Outcome, Traversal};
 use crate::search::{ALL_TESTED, AnyStepper, BreadthFirst, DepthFirst, Descent, Failed, Halt, Lead, Pause};
@@ -62,7 +62,7 @@ impl Check<'_> {
 
         // Refinements count the steps of their stepper, so each search needs its own.
         let witnessed = stepper.witnessed();
-        match self.once(&mut |stepper, of_graph| take_turns(breadth, stepper, of_graph, &witnessed, self.options))? {
+        match self.once(&mut |stepper, of_graph| take_turns(self, breadth, stepper, of_graph, &witnessed))? {
             Turns::Won(winner) => Ok(winner),
             Turns::Violation(lead, owed) => {
                 *abandoned.borrow_mut() = Some(lead);
@@ -73,6 +73,18 @@ impl Check<'_> {
                 breadth.run().map(Winner::BreadthFirst)
             }
         }
+    }
+
+    /// Repeats the beginning of the depth-first search on one thread, and returns the violation that this finds. Unlike
+    /// a search with several threads, it takes the same paths on every run.
+    fn early_violation(&self, breadth: &BreadthFirst<'_>) -> Result<Option<Lead>, Failed> {
+        self.once(&mut |stepper, _| {
+            let Some(handover) = breadth.hand_over() else { return Ok(None) };
+            let mut alone = DepthFirst::beginning_alone(stepper, handover)?;
+            let Descent::Abandoned(lead) = alone.run(None)? else { return Ok(None) };
+            let lead = alone.with_whole_path(lead, breadth.search());
+            Ok(matches!(lead, Lead::Violation { .. }).then_some(lead))
+        })
     }
 
     /// Continues a breadth-first search after a depth-first one has found a violation. If one violation suffices, the
@@ -96,12 +108,13 @@ impl Check<'_> {
 
 /// Runs a depth-first search in turns with a breadth-first one, whose refinements have `witnessed` these steps.
 fn take_turns(
+    check: &Check<'_>,
     breadth: &mut BreadthFirst<'_>,
     stepper: &dyn AnyStepper,
     of_graph: &[GraphClaim],
     witnessed: &[Vec<(&'static str, u64)>],
-    options: &Options,
 ) -> Result<Turns, Failed> {
+    let options = check.options;
     let Some(handover) = breadth.hand_over() else { return Ok(Turns::Withdrawn(None)) };
     let mut depth = DepthFirst::continuing(stepper, handover)?;
 
@@ -110,6 +123,8 @@ fn take_turns(
     let skips_turns = options.strategy == SearchStrategy::BothWithoutTurns;
     let mut spent = Spent::default();
     let mut probes = None;
+    // A search on one thread needs no repetition. Any other gets it while the breadth-first search has not moved on.
+    let mut is_repeated = options.threads <= 1;
     let cut = loop {
         let started = Instant::now();
         let turn = if spent.depth_first.is_zero() { FIRST_TURN } else { LATER_TURN };
@@ -118,7 +133,10 @@ fn take_turns(
         match descent {
             Descent::Ended(cut) => break cut,
             Descent::Abandoned(lead) => {
-                return Ok(match depth.with_whole_path(lead, breadth.search()) {
+                let lead = depth.with_whole_path(lead, breadth.search());
+                drop(depth);
+                let early = if is_repeated { None } else { check.early_violation(breadth)? };
+                return Ok(match early.unwrap_or(lead) {
                     lead @ Lead::Violation { .. } => Turns::Violation(lead, spent.owed(1)),
                     lead => Turns::Withdrawn(Some(lead)),
                 });
@@ -134,6 +152,11 @@ fn take_turns(
         let owed = spent.owed(time_ratio(depth.distinct(), share, ordinary_states));
         // This search must not take the memory that the other needs to finish.
         if owed >= MIN_TURN && breadth.has_memory_to_spare() {
+            if !is_repeated && let Some(lead) = check.early_violation(breadth)? {
+                return Ok(Turns::Violation(lead, spent.owed(1)));
+            }
+            is_repeated = true;
+
             let started = Instant::now();
             if let Halt::Ended(cut) = breadth.run_until(Pause::At(started + owed))? {
                 return Ok(Turns::Won(Winner::BreadthFirst(cut)));
@@ -191,7 +214,7 @@ const FIRST_TURN: Duration = Duration::from_millis(100);
 const LATER_TURN: Duration = Duration::from_millis(25);
 
 /// The depth-first search runs alone until it has visited so many states, or has had this time.
-const MIN_VISITED: u64 = 8_192;
+const MIN_VISITED: u64 = 32_768;
 const MAX_TIME_ALONE: Duration = Duration::from_secs(1);
 
 /// The breadth-first search skips a turn that would be shorter than this.

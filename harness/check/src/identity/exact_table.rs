@@ -6,11 +6,11 @@ use crate::collections::compact;
 use crate::collections::distinct::index::{Index, MOST_ALIKE};
 use crate::control::{Details, Progress, Watch};
 use crate::display::state_text::digest;
-use crate::model::{ErasedState, StateList, are_alike, innermost};
+use crate::model::{AnyModel, AnyState, ErasedState, SharedStates, StateList, Stored, are_alike, innermost};
 use crate::results::Collision;
 use proofmark_base::lock;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
 
 /// All states of a search. Their numbers depend on the timing of threads, which is harmless: no result of a search
 /// depends on the values of fingerprints.
@@ -18,6 +18,8 @@ pub(crate) struct Table {
     shards: Box<[Aligned; SHARDS]>,
     /// Whether many states of one hash are looked up by their `Debug` text.
     uses_text: bool,
+    /// Whether states are costly to copy, so that [`Self::share`] pays.
+    pub(crate) shares_states: bool,
     is_crowded: AtomicBool,
     has_duplicates: AtomicBool,
     is_equality_partial: AtomicBool,
@@ -44,10 +46,11 @@ pub(crate) struct WhileUsable<'a> {
 }
 
 impl Table {
-    pub(crate) fn new(uses_text: bool) -> Self {
+    pub(crate) fn new(model: &AnyModel, uses_text: bool) -> Self {
         Self {
             shards: Box::new(std::array::from_fn(|_| Aligned::default())),
             uses_text,
+            shares_states: model.has_heap_states(),
             is_crowded: AtomicBool::new(false),
             has_duplicates: AtomicBool::new(false),
             is_equality_partial: AtomicBool::new(false),
@@ -58,18 +61,45 @@ impl Table {
     /// Returns the fingerprint that only this state has. `hashed` is the one that its `Hash` yields.
     pub(crate) fn print(&self, hashed: Print, state: &dyn ErasedState) -> Print {
         let state = innermost(state);
-        let at = hashed.short() as usize % SHARDS;
-        let Shard { index, states } = &mut *lock(&self.shards[at].0);
-        let states = &mut **states.get_or_insert_with(|| state.empty_list());
+        let shard = &mut *lock(&self.shards[shard_of(hashed)].0);
+        let (print, missing_from) = self.look_up(shard, hashed, state);
+        if let Some(states) = missing_from {
+            states.push(state);
+        }
+        print
+    }
+
+    /// Returns the same, and the state. If that is new, the table shares it instead of copying it.
+    #[inline]
+    pub(crate) fn share<S: ErasedState>(&self, hashed: Print, state: S) -> (Print, Stored<S>) {
+        let shard = &mut *lock(&self.shards[shard_of(hashed)].0);
+        let (print, missing_from) = self.look_up(shard, hashed, innermost(&state));
+        // The search goes on with this state and not with its equal in the table, since `==` may omit a variable.
+        let Some(states) = missing_from else { return (print, Stored::Own(state)) };
+        let state = Arc::new(state);
+        states.push_shared(AnyState::sharing(&state));
+        (print, Stored::Shared(state))
+    }
+
+    /// Returns the fingerprint of a state. If it is new, also returns the list to which the caller must append it.
+    fn look_up<'a>(
+        &self,
+        Shard { index, states }: &'a mut Shard,
+        hashed: Print,
+        state: &dyn ErasedState,
+    ) -> (Print, Option<&'a mut dyn StateList>) {
+        let states: &mut dyn StateList = match states {
+            Some(states) => &mut **states,
+            None if self.shares_states => &mut **states.insert(Box::new(SharedStates::default())),
+            None => &mut **states.insert(state.empty_list()),
+        };
         let next = states.len();
         let mut place = index.first_or_add(hashed.low, next);
         if place != next && !states.has_at(place, state) {
             place = self.place_in_crowd(index, states, hashed, state);
         }
-        if place == next {
-            states.push(state);
-        }
-        Print { low: ((place * SHARDS + at + 1) as u64).wrapping_mul(SPREAD), high: 0 }
+        let print = Print { low: ((place * SHARDS + shard_of(hashed) + 1) as u64).wrapping_mul(SPREAD), high: 0 };
+        (print, if place == next { Some(states) } else { None })
     }
 
     /// Returns the place of a state that is unequal to the first one of its hash, or the next place if it is new.
@@ -151,6 +181,11 @@ impl Watch for WhileUsable<'_> {
     fn interrupted(&self) -> bool {
         self.watch.interrupted() || self.table.is_crowded() || self.table.may_have_duplicates()
     }
+}
+
+#[inline]
+fn shard_of(hashed: Print) -> usize {
+    hashed.short() as usize % SHARDS
 }
 
 const SHARDS: usize = 64;

@@ -9,7 +9,7 @@ use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
 
 /// A state's fingerprint: 64 bits, and 64 more where they are asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Print {
     pub(crate) low: u64,
     /// Zero in a search by 64 bits.
@@ -48,8 +48,14 @@ impl Fingerprinter {
     #[inline]
     pub(crate) fn print(&self, state: &impl Hash) -> Print {
         // Zero marks an empty slot of the visited set.
-        let low = self.low.hash_one(state).max(1);
-        let high = self.high.as_ref().map_or(0, |hash| hash.hash_one(state));
+        let low = match self.low.hash_one(state) {
+            0 => 1,
+            low => low,
+        };
+        let high = match &self.high {
+            Some(hash) => hash.hash_one(state),
+            None => 0,
+        };
         Print { low, high }
     }
 

@@ -4,7 +4,7 @@ use super::messages::Witnessed;
 use super::paths::{Family, PathPiece};
 use crate::control::Options;
 use crate::identity::{Key, Sample, Selected};
-use crate::model::{AnyModel, Claims, Findings, Order, Unsteady, repeat_step};
+use crate::model::{AnyModel, Claims, Findings, Order, Stored, Unsteady, repeat_step};
 use crate::paths::{Panicked, Question, Roots, take};
 use crate::runtime::panics::isolate;
 use crate::search::{AnyStepper, Child, Expander, Piece, PieceReport, Round, States, Stepper, Stop, print_and_offer};
@@ -159,7 +159,7 @@ impl Rebuilder {
 
 impl<D: Describe> AnyTrail for Trail<D> {
     fn piece(&mut self, common: &Common, paths: &PathPiece, kept: &Kept) -> Result<Piece, Unsteady> {
-        let (mut parents, mut children) = (Vec::<D::State>::new(), Vec::with_capacity(paths.len));
+        let (mut parents, mut children) = (Vec::<Stored<D::State>>::new(), Vec::with_capacity(paths.len));
         let mut families = paths.families();
         while families.read(&mut self.family) {
             while self.states.last().is_some_and(|(length, _)| *length > self.family.shared) {
@@ -174,7 +174,7 @@ impl<D: Describe> AnyTrail for Trail<D> {
             }
             let known = piece_of(kept, self.family.parent).and_then(|(states, index)| states.typed().get(index));
             children.extend(self.family.children.iter().map(|&child| Child { parent: parents.len() as u32, ..child }));
-            parents.push(known.cloned().map_or_else(|| self.parent(common), Ok)?);
+            parents.push(known.cloned().map_or_else(|| self.parent(common).map(Stored::Own), Ok)?);
         }
         Ok(Piece::new(paths.first, Box::new(parents), children))
     }

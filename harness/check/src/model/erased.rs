@@ -101,6 +101,15 @@ impl AnyState {
         innermost(state).copy()
     }
 
+    /// Returns the same as [`Self::copy_of`], but shares the allocation.
+    pub(crate) fn sharing<S: ErasedState>(state: &Arc<S>) -> Self {
+        let mut shared = Self(Arc::<S>::clone(state));
+        while let Some(inner) = (shared.erased() as &dyn Any).downcast_ref::<Self>() {
+            shared = inner.clone();
+        }
+        shared
+    }
+
     /// Returns the state without its type.
     pub(crate) fn erased(&self) -> &dyn ErasedState {
         &*self.0
@@ -556,8 +565,12 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState fo
 }
 
 /// Returns the state of the model itself, however often its type was erased.
-pub(crate) fn innermost(state: &dyn ErasedState) -> &dyn ErasedState {
-    (state as &dyn Any).downcast_ref::<AnyState>().map_or(state, |outer| innermost(outer.erased()))
+#[inline]
+pub(crate) fn innermost(mut state: &dyn ErasedState) -> &dyn ErasedState {
+    while let Some(outer) = (state as &dyn Any).downcast_ref::<AnyState>() {
+        state = outer.erased();
+    }
+    state
 }
 
 /// Returns whether two states are not equal to themselves, like those with a NaN, and have the same text.

@@ -15,15 +15,15 @@ pub fn resident() -> u64 {
     resident_by_sysinfo()
 }
 
-/// Reads `statm`. A search asks in each round, so the file stays open.
+/// Reads the second number of `statm`. Each thread of a search asks every millisecond. So the file stays open, and is
+/// not given to `procfs`, which would take a twentieth of an unoptimised search to parse it.
 #[cfg(target_os = "linux")]
 fn resident_pages() -> Option<u64> {
-    use procfs::{FromRead as _, process::StatM};
     use std::{fs::File, os::unix::fs::FileExt, sync::OnceLock};
     static STATM: OnceLock<Option<File>> = OnceLock::new();
     let mut line = [0; 256];
     let length = STATM.get_or_init(|| File::open("/proc/self/statm").ok()).as_ref()?.read_at(&mut line, 0).ok()?;
-    Some(StatM::from_read(&line[..length]).ok()?.resident)
+    str::from_utf8(&line[..length]).ok()?.split(' ').nth(1)?.parse().ok()
 }
 
 /// Returns the bytes of a page. `procfs::page_size` would also read the vDSO, which Valgrind unmaps.

@@ -24,10 +24,10 @@ fn record(panic: &PanicHookInfo<'_>, print: &Hook) {
     let place = format!(" ({})", place_of(panic));
     if ISOLATED.get() {
         PLACE.set(Some(place));
-        return;
+    } else if !EXPECTED.get() {
+        // The first panic is the cause; later ones come from threads that depend on it.
+        lock(&FIRST_PANIC).get_or_insert((message_of(panic.payload()).to_owned(), place));
     }
-    // The first panic is the cause; later ones come from threads that depend on it.
-    lock(&FIRST_PANIC).get_or_insert((message_of(panic.payload()).to_owned(), place));
 }
 
 /// Runs `work`.
@@ -66,10 +66,7 @@ pub fn isolate<T>(work: impl FnOnce() -> T) -> Result<T, Caught> {
 
 /// Runs `work`, or returns `None` if it panics. That is no error, so the hook of [`install`] never prints it.
 pub(crate) fn tolerate<T>(work: impl FnOnce() -> T) -> Option<T> {
-    let outer = EXPECTED.replace(true);
-    let done = isolate(work).ok();
-    EXPECTED.set(outer);
-    done
+    catch_with(&EXPECTED, true, work).ok()
 }
 
 impl Caught {

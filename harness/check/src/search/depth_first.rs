@@ -43,8 +43,8 @@ pub(crate) struct DepthFirst<'a> {
     inherited: Option<Inherited>,
     /// The goals that a path must pass before it ends, if a dead end is to end the search.
     goals: Option<Goals>,
-    /// The [work](SearchState::work) after which the workers share their stacks.
-    splits_from: u64,
+    /// The [work](SearchState::work) after which the search pauses for good.
+    most_work: u64,
     search: SearchState<'a>,
 }
 
@@ -78,7 +78,8 @@ impl<'a> DepthFirst<'a> {
         let is_wide = search.round().fingerprinter.is_wide();
         let partitions = (0..PARTITIONS).map(|_| Partition::new(is_wide, search.graph.is_some())).collect();
         let sample = search.sample.is_active().then(|| SharedSample::new(search.any, search.options.memory));
-        let mut new = Self::with(stepper, search, partitions)?;
+        let threads = search.options.threads;
+        let mut new = Self::with(stepper, search, partitions, threads)?;
         if let Some(sample) = sample {
             new.share_sample(sample);
         }
@@ -86,8 +87,13 @@ impl<'a> DepthFirst<'a> {
     }
 
     /// Returns a search whose partitions have the states that `search` has counted.
-    fn with(stepper: &'a dyn AnyStepper, search: SearchState<'a>, partitions: Vec<Partition>) -> Result<Self, String> {
-        let threads = search.options.threads.max(1);
+    fn with(
+        stepper: &'a dyn AnyStepper,
+        search: SearchState<'a>,
+        partitions: Vec<Partition>,
+        threads: usize,
+    ) -> Result<Self, String> {
+        let threads = threads.max(1);
         let mut workers: Vec<_> = (0..threads).map(|_| Worker::new(stepper, search.empty_report())).collect();
         if search.graph.is_some() {
             let taken = Arc::new(AtomicU64::new(search.distinct));
@@ -105,7 +111,7 @@ impl<'a> DepthFirst<'a> {
             roots: Vec::new(),
             inherited: None,
             goals: None,
-            splits_from: 0,
+            most_work: u64::MAX,
             search,
         })
     }
@@ -161,7 +167,7 @@ impl<'a> DepthFirst<'a> {
             if !self.has_waiting() {
                 return Ok(Descent::Ended(self.search.state_limit_reached()));
             }
-            if pause.is_some_and(|pause| Instant::now() >= pause) {
+            if pause.is_some_and(|pause| Instant::now() >= pause) || self.search.work() >= self.most_work {
                 return Ok(Descent::Paused);
             }
             if let Some(cut) = self.search.limit_reached().or_else(|| self.grow()) {
@@ -237,7 +243,6 @@ impl<'a> DepthFirst<'a> {
 
     fn run_round(&mut self, pause: Option<Instant>) {
         let threads = self.workers.len();
-        let may_split = self.search.work() >= self.splits_from;
         let end = Instant::now() + ROUND;
         let quota = self.search.options.max_states.map(|limit| (limit - self.search.distinct).div_ceil(threads as u64));
         let shared: Vec<_> = self.partitions.iter_mut().map(Partition::share).collect();
@@ -248,8 +253,7 @@ impl<'a> DepthFirst<'a> {
             round: Round { known: Some(Known::Shared(&shared)), goals: self.goals.as_ref(), ..self.search.round() },
             exchange: &self.exchange,
             quota,
-            most_work: if may_split { u64::MAX } else { self.splits_from - self.search.work() },
-            may_split,
+            most_work: self.most_work - self.search.work(),
             end: pause.map_or(end, |pause| pause.min(end)),
         };
         threads::at_once(&mut self.workers, &|worker| worker.run(&task));
@@ -323,4 +327,4 @@ const MOST_STACK_BYTES: usize = 256 << 20;
 const LEAST_ROOM: usize = 64;
 
 /// Bytes of new tables for which threads are woken.
-const WORTH_THREADS: u64 = 1 << 20;
+const WORTH_THREADS: u64 = 1 << 17;

@@ -1,7 +1,7 @@
 //! The frontier: states that were found and are to be expanded.
 
 use crate::identity::estimate_bytes;
-use crate::model::AnyState;
+use crate::model::{AnyState, Stored};
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -132,30 +132,30 @@ impl Child {
 }
 
 impl dyn States {
-    pub(crate) fn typed<S: 'static>(&self) -> &[S] {
-        (self as &dyn Any).downcast_ref::<Vec<S>>().expect("a search has the states of one model")
+    pub(crate) fn typed<S: 'static>(&self) -> &[Stored<S>] {
+        (self as &dyn Any).downcast_ref::<Vec<Stored<S>>>().expect("a search has the states of one model")
     }
 
-    pub(crate) fn typed_mut<S: 'static>(&mut self) -> &mut Vec<S> {
+    pub(crate) fn typed_mut<S: 'static>(&mut self) -> &mut Vec<Stored<S>> {
         (self as &mut dyn Any).downcast_mut().expect("a search has the states of one model")
     }
 }
 
-impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec<S> {
+impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec<Stored<S>> {
     fn len(&self) -> usize {
         Vec::len(self)
     }
 
     fn copy(&self, index: usize) -> Option<AnyState> {
-        self.get(index).cloned().map(AnyState::new)
+        Some(AnyState::new(self.get(index)?.get().clone()))
     }
 
     fn bytes_of_last(&self) -> usize {
-        self.last().filter(|_| std::mem::needs_drop::<S>()).map_or(size_of::<S>(), |state| estimate_bytes(state))
+        self.last().filter(|_| std::mem::needs_drop::<S>()).map_or(size_of::<S>(), |state| estimate_bytes(state.get()))
     }
 
     fn push_copy(&mut self, state: &AnyState) {
-        self.push(state.get::<S>().clone());
+        self.push(Stored::Own(state.get::<S>().clone()));
     }
 
     fn append(&mut self, other: &mut dyn States) {

@@ -11,14 +11,14 @@ use crate::identity::Print;
 #[derive(Clone, Copy)]
 pub(crate) enum Known<'a> {
     /// That of a breadth-first search, which absorbs the new successors after the expansion. They are kept whole if
-    /// their parent has no more than `most_whole` of them. Otherwise the parent is kept.
+    /// their parent has no more than `most_whole` of them that a table does not share. Otherwise the parent is kept.
     Unchanging { partitions: &'a [Partition], most_whole: usize },
     /// That of a depth-first search, into which all threads insert.
     Shared(&'a [SharedPartition<'a>]),
 }
 
 /// A successor without its state.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct Successor {
     pub(crate) print: Print,
     pub(crate) origin: Origin,
@@ -38,8 +38,9 @@ pub(crate) struct Kept {
 /// The successors that are held, and the results of earlier lookups.
 #[derive(Default)]
 pub(crate) struct Held {
-    /// No more than [`MOST`].
-    waiting: Vec<Successor>,
+    /// The successors that are held, up to the index `len`.
+    waiting: [Successor; MOST],
+    len: usize,
     /// Those that [`Self::look_up`] has not found.
     kept: Vec<Kept>,
     /// Number of fingerprints that [`Self::insert`] has added to each partition.
@@ -57,18 +58,19 @@ pub(crate) struct Held {
 impl Held {
     #[inline]
     pub(crate) fn push(&mut self, successor: Successor) {
-        self.waiting.push(successor);
+        self.waiting[self.len] = successor;
+        self.len += 1;
     }
 
     #[inline]
     pub(crate) fn len(&self) -> usize {
-        self.waiting.len()
+        self.len
     }
 
     /// Returns whether they must be looked up before another is added.
     #[inline]
     pub(crate) fn is_full(&self) -> bool {
-        self.waiting.len() == MOST
+        self.len == MOST
     }
 
     pub(crate) fn kept(&self) -> &[Kept] {
@@ -87,7 +89,7 @@ impl Held {
     }
 
     pub(crate) fn clear(&mut self) {
-        self.waiting.clear();
+        self.len = 0;
         self.kept.clear();
         self.inserted.fill(0);
         self.most_inserted = 0;
@@ -97,43 +99,60 @@ impl Held {
     /// Returns whether so many more successors can be inserted, even if one partition gets all.
     #[inline]
     pub(crate) fn may_insert(&mut self, successors: usize) -> bool {
-        self.lacked = (self.most_inserted + successors > self.room).then_some(successors);
-        self.lacked.is_none()
+        let fits = self.most_inserted + successors <= self.room;
+        self.lacked = if fits { None } else { Some(successors) };
+        fits
     }
 
     /// Keeps the successors that the partitions do not have, adds them to the batches, and returns a bit for each.
     pub(crate) fn look_up(&mut self, partitions: &[Partition], batches: &mut [Batch], wide: bool) -> u32 {
         let mut homes = [0; MOST];
-        for (home, successor) in homes.iter_mut().zip(&self.waiting) {
-            *home = partitions[owner(successor.print)].home_word(successor.print);
+        let mut at = 0;
+        while at < self.len {
+            let print = self.waiting[at].print;
+            homes[at] = partitions[owner(print)].home_word(print);
+            at += 1;
         }
+
         let mut new = 0;
-        for (at, (successor, &home)) in self.waiting.drain(..).zip(&homes).enumerate() {
+        at = 0;
+        while at < self.len {
+            let successor = self.waiting[at];
             let owner = owner(successor.print);
-            if !partitions[owner].contains(successor.print, home) {
+            if !partitions[owner].contains(successor.print, homes[at]) {
                 new |= 1 << at;
                 self.kept.push(Kept { successor, is_whole: false, place: 0 });
                 batches[owner].push(successor.print, wide, successor.origin);
             }
+            at += 1;
         }
+        self.len = 0;
         new
     }
 
     /// Inserts the successors, and returns a bit for each that was new. If states have IDs, adds them to `targets`.
     pub(crate) fn insert(&mut self, partitions: &[SharedPartition<'_>], targets: &mut Vec<u32>) -> u32 {
         let mut homes = [0; MOST];
-        for (home, successor) in homes.iter_mut().zip(&self.waiting) {
-            *home = partitions[owner(successor.print)].home_word(successor.print);
+        let mut at = 0;
+        while at < self.len {
+            let print = self.waiting[at].print;
+            homes[at] = partitions[owner(print)].home_word(print);
+            at += 1;
         }
+
         let mut new = 0;
-        for (at, &home) in homes[..self.waiting.len()].iter().enumerate() {
-            let (is_new, id) = self.insert_one(partitions, self.waiting[at].print, home);
+        at = 0;
+        while at < self.len {
+            let (is_new, id) = self.insert_one(partitions, self.waiting[at].print, homes[at]);
             if self.ids.is_some() {
                 targets.push(id);
             }
-            new |= u32::from(is_new) << at;
+            if is_new {
+                new |= 1 << at;
+            }
+            at += 1;
         }
-        self.waiting.clear();
+        self.len = 0;
         new
     }
 

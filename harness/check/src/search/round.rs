@@ -3,7 +3,7 @@
 use super::dead_ends::Goals;
 use super::held::{Held, Known, Successor};
 use super::piece_report::PieceReport;
-use super::visited::{Batch, Origin, PARTITIONS, owner};
+use super::visited::{Batch, PARTITIONS, owner};
 use crate::control::{Options, Watch};
 use crate::identity::{Fingerprinter, Key, Print, Rate, Sampler, Schedule, Selected};
 use crate::liveness::{ClassSet, Position, Recording};
@@ -117,7 +117,7 @@ impl Work {
     pub(crate) fn new(report: PieceReport, recent: usize) -> Self {
         Self {
             batches: (0..PARTITIONS).map(|_| Batch::default()).collect(),
-            recent: Recent(vec![Print { low: 0, high: 0 }; recent]),
+            recent: Recent(vec![Print { low: 0, high: 0 }; recent].into()),
             held: Held::default(),
             selected: Selected::new(Rate::NONE),
             sampler: None,
@@ -136,19 +136,28 @@ impl Work {
         self.report.stopped
     }
 
-    /// Adds a successor to the batch of its partition. Its step has a label if the state graph is kept.
+    /// Adds a successor, whose step has a label if the state graph is kept. Returns whether it is held until
+    /// [`Self::sift`], which it is if the round has a visited set, and it may be new or the graph needs it.
     #[inline]
-    pub(crate) fn push(&mut self, round: &Round<'_>, print: Print, origin: Origin, label: Option<ClassSet>) {
+    pub(crate) fn add(&mut self, round: &Round<'_>, successor: Successor, label: Option<ClassSet>) -> bool {
+        match label {
+            // A step to a state already sent is of no use to the search, but the graph needs it.
+            Some(label) => self.recording.push_step(label),
+            None if self.recent.is_known(successor.print) => return false,
+            None => {}
+        }
+        if round.known.is_some() {
+            self.held.push(successor);
+            return true;
+        }
+        let Successor { print, origin, .. } = successor;
         let owner = owner(print);
         let batch = &mut self.batches[owner];
-        if let Some(label) = label {
-            // A step to a state already sent is of no use to the search, but the graph needs it.
-            self.recording.push_step(label);
+        if label.is_some() {
             self.recording.sent.push(Position::new(owner, batch.len() as u32));
-        } else if self.recent.is_known(print) {
-            return;
         }
         batch.push(print, round.fingerprinter.is_wide(), origin);
+        false
     }
 
     /// Offers a successor to the sample of states or, in an exact search, to that of texts.
@@ -161,19 +170,6 @@ impl Work {
             (None, Key::Exact(_)) => {}
             (None, _) => self.selected.offer(print, state),
         }
-    }
-
-    /// Holds a successor until [`Self::sift`], if it may be new or its step has a label for the graph. Returns whether
-    /// it is held.
-    #[inline]
-    pub(crate) fn hold(&mut self, successor: Successor, label: Option<ClassSet>) -> bool {
-        if let Some(label) = label {
-            self.recording.push_step(label);
-        } else if self.recent.is_known(successor.print) {
-            return false;
-        }
-        self.held.push(successor);
-        true
     }
 
     /// Ends the record of the state that was taken from a stack, and replaces its ID there with those of its children.
@@ -208,7 +204,7 @@ impl Work {
 ///
 /// Whatever it knows was sent in an earlier round or earlier in this piece, hence earlier in the order of the
 /// search; so leaving a candidate out never changes which one is first.
-struct Recent(Vec<Print>);
+struct Recent(Box<[Print]>);
 
 impl Recent {
     #[inline]
@@ -216,7 +212,7 @@ impl Recent {
         // The bottom bits; the topmost choose the partition.
         let mask = self.0.len() - 1;
         let slot = &mut self.0[print.low as usize & mask];
-        let known = *slot == print;
+        let known = slot.low == print.low && slot.high == print.high;
         *slot = print;
         known
     }

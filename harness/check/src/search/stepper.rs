@@ -8,8 +8,9 @@ use super::round::{Round, Work, print, print_and_visit};
 use super::stack::Stack;
 use super::visited::Origin;
 use crate::collections::compact;
+use crate::identity::{Key, Table};
 use crate::liveness::{ClassSet, Classes};
-use crate::model::{Claims, Evidence, StateClaim, StepClaim, Unsteady};
+use crate::model::{Claims, Evidence, StateClaim, StepClaim, Stored, Unsteady};
 use crate::paths::Question;
 use crate::runtime::panics::tolerate;
 use proofmark_vocabulary::Describe;
@@ -65,15 +66,17 @@ struct Expansion<'a, D: Describe> {
     needs_actions: bool,
     /// The classes with which the steps of the current state are recorded, if they are.
     classes: Option<&'a Classes<'a, D>>,
+    /// The table that takes new successors without a copy, if there is one.
+    sharing: Option<&'a Table>,
     /// The actions of the current state.
     actions: Vec<D::Action>,
     /// The successors that are kept, followed by those that are held.
-    kept: &'a mut Vec<D::State>,
+    kept: &'a mut Vec<Stored<D::State>>,
 }
 
 impl<D: Describe> AnyStepper for Stepper<'_, D> {
     fn empty_states(&self) -> Box<dyn States> {
-        Box::new(Vec::<D::State>::new())
+        Box::new(Vec::<Stored<D::State>>::new())
     }
 
     fn compute_states(&self, mut piece: Piece, states: &mut dyn States, round: &Round<'_>, work: &mut Work) {
@@ -95,6 +98,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
         self.compute_states(piece, states, round, work);
         let of_states = self.claims.of_states(round.findings);
         for (state, number) in states.typed::<D::State>().iter().zip(first..) {
+            let state = state.get();
             work.number = number;
             self.judge_state(state, &of_states, round, work);
             if let Some(classes) = self.classes {
@@ -128,7 +132,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             }
             work.number = first + at as u64;
             work.question = Question::Actions;
-            let state = &states[if most_whole.is_some() { states.len() - 1 } else { at }];
+            let state = states[if most_whole.is_some() { states.len() - 1 } else { at }].get();
             let place = expansion.kept.len();
             round.order.list(self.model, state, &mut expansion.actions);
             self.expand_state(at as u32, state, &mut expansion, round, work);
@@ -136,8 +140,10 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
                 // What is not kept is dropped now, while it is in the cache.
                 let parent = states.pop();
                 let family = expansion.kept.len() - place;
-                work.held.place_family(family, place, family <= most_whole);
-                if family > most_whole {
+                let is_whole = family <= most_whole
+                    || expansion.sharing.is_some() && count_own(&expansion.kept[place..]) <= most_whole;
+                work.held.place_family(family, place, is_whole);
+                if !is_whole {
                     expansion.kept.truncate(place);
                     expansion.kept.extend(parent);
                 }
@@ -160,13 +166,14 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
             let ancestors = stack.marks.enter(expansion.kept.len());
             path.truncate(ancestors);
             path.push(state);
-            let state = &path.as_slice()[ancestors];
+            let stored = &path.as_slice()[ancestors];
+            let state = stored.get();
             self.judge_state(state, of_states, round, work);
             work.question = Question::Actions;
             round.order.list(self.model, state, &mut expansion.actions);
             if !work.report.of_states.is_empty() || !work.held.may_insert(expansion.actions.len()) {
                 // It waits again. The path keeps it until the next call, and so leads to any evidence.
-                expansion.kept.push(state.clone());
+                expansion.kept.push(stored.clone());
                 stack.marks.pop();
                 return;
             }
@@ -200,7 +207,7 @@ impl<D: Describe> AnyStepper for Stepper<'_, D> {
 }
 
 impl<D: Describe> Stepper<'_, D> {
-    fn expansion<'a>(&'a self, kept: &'a mut Vec<D::State>, round: &Round<'_>) -> Expansion<'a, D> {
+    fn expansion<'a>(&'a self, kept: &'a mut Vec<Stored<D::State>>, round: &Round<'a>) -> Expansion<'a, D> {
         let of_steps = self.claims.of_steps().filter(|&(claim, _)| round.findings.get(claim).is_none());
         let of_steps = compact::to_vec(of_steps);
         let has_classes = self.classes.is_some_and(Classes::depend_on_actions);
@@ -212,16 +219,22 @@ impl<D: Describe> Stepper<'_, D> {
             of_successors,
             of_deadlock: self.claims.of_deadlock(round.findings),
             classes: self.classes,
+            sharing: match round.key {
+                // With symmetry, the table has representatives, and the search expands the states themselves.
+                Key::Exact(table) if table.shares_states && !round.symmetry => Some(table),
+                _ => None,
+            },
             actions: Vec::new(),
             kept,
         }
     }
 
     #[inline]
-    fn judge_state(&self, state: &D::State, claims: &[StateClaim<'_, D>], round: &Round<'_>, work: &mut Work) {
+    fn judge_state(&self, state: &D::State, mut claims: &[StateClaim<'_, D>], round: &Round<'_>, work: &mut Work) {
         // The thread that has generated the state has cleared the flag before it passed the state on.
         let has_passed = matches!(round.invariants_hold, Some(hold) if hold.load(Relaxed));
-        for &StateClaim { claim, predicate, deciding } in claims {
+        while let &[StateClaim { claim, predicate, deciding }, ref others @ ..] = claims {
+            claims = others;
             if has_passed && !deciding {
                 continue;
             }
@@ -238,10 +251,12 @@ impl<D: Describe> Stepper<'_, D> {
     fn judge_successor(&self, next: &D::State, claims: &[StateClaim<'_, D>], index: usize, work: &mut Work) -> bool {
         let mut holds = true;
         let returned = tolerate(|| {
-            for &StateClaim { claim, predicate, .. } in claims {
+            let mut claims = claims;
+            while let [StateClaim { claim, predicate, .. }, others @ ..] = claims {
+                claims = others;
                 if !predicate(self.model, next) {
                     holds = false;
-                    work.report.of_successors.offer(claim, || Evidence::Step(work.number, index, None));
+                    work.report.of_successors.offer(*claim, || Evidence::Step(work.number, index, None));
                 }
             }
         });
@@ -259,7 +274,7 @@ impl<D: Describe> Stepper<'_, D> {
         let Some(origins) = round.origins.filter(|_| !piece.dropped.is_empty()) else { return Ok(()) };
         let numbers = piece.dropped_numbers();
         for (state, dropped) in origins.states(self.model, &numbers)?.into_iter().zip(&piece.dropped) {
-            piece.parents.typed_mut().insert(dropped.place as usize, state);
+            piece.parents.typed_mut().insert(dropped.place as usize, Stored::<D::State>::Own(state));
         }
         Ok(())
     }
@@ -271,9 +286,9 @@ impl<D: Describe> Stepper<'_, D> {
     /// If the model leads to another state than before.
     fn unfold(
         &self,
-        parents: &mut Vec<D::State>,
+        parents: &mut Vec<Stored<D::State>>,
         mut children: &[Child],
-        states: &mut Vec<D::State>,
+        states: &mut Vec<Stored<D::State>>,
         round: &Round<'_>,
         work: &mut Work,
     ) -> Result<(), Unsteady> {
@@ -287,7 +302,7 @@ impl<D: Describe> Stepper<'_, D> {
         for (place, parent) in parents.drain(..).enumerate() {
             if let Some(child) = children.first().filter(|child| child.is_own_parent()) {
                 // A search on disk asks the model for its initial states again.
-                if child.is_initial() && print(self.model, round, &parent).short() != child.print {
+                if child.is_initial() && print(self.model, round, parent.get()).short() != child.print {
                     return Err(Unsteady::new("an initial state is missing"));
                 }
                 if let Some(led) = work.report.tally.led.get_mut(child.kind()).filter(|_| !child.is_initial()) {
@@ -299,29 +314,30 @@ impl<D: Describe> Stepper<'_, D> {
                 }
                 continue;
             }
-            round.order.list(self.model, &parent, &mut actions);
+            let parent = parent.get();
+            round.order.list(self.model, parent, &mut actions);
             for (index, action) in actions.drain(..).enumerate() {
                 let [child, others @ ..] = children else { break };
                 if child.parent as usize != place || child.action as usize != index {
                     continue;
                 }
                 children = others;
-                let reached = self.model.next_state(&parent, action.clone());
+                let reached = self.model.next_state(parent, action.clone());
                 let found = reached.as_ref().map(|state| print(self.model, round, state).short());
                 let Some(state) = reached.filter(|_| found == Some(child.print)) else {
-                    return Err(self.ask_again(round, &parent, child.print, Some((action, found))));
+                    return Err(self.ask_again(round, parent, child.print, Some((action, found))));
                 };
                 if !work.report.tally.led.is_empty()
                     && let Some(led) = work.report.tally.led.get_mut(self.model.action_kind(&action))
                 {
                     *led += 1;
                 }
-                if keep(state, work) {
+                if keep(Stored::Own(state), work) {
                     return Ok(());
                 }
             }
             if let Some(child) = children.first().filter(|child| child.parent as usize == place) {
-                return Err(self.ask_again(round, &parent, child.print, None));
+                return Err(self.ask_again(round, parent, child.print, None));
             }
         }
         Ok(())
@@ -365,7 +381,9 @@ impl<D: Describe> Stepper<'_, D> {
         round: &Round<'_>,
         work: &mut Work,
     ) -> bool {
-        let Expansion { of_steps, of_successors, of_deadlock, needs_actions, classes, actions, kept } = expansion;
+        let Expansion { of_steps, of_successors, of_deadlock, needs_actions, classes, sharing, actions, kept } =
+            expansion;
+        let of_successors = of_successors.as_slice();
         let mut is_final = true;
         let mut leaving = 0;
         let mut escapes = 0;
@@ -415,24 +433,33 @@ impl<D: Describe> Stepper<'_, D> {
                     self.judge_step(of_steps, (state, action, next), index, work);
                 }
             }
-            if let Some(hold) = round.invariants_hold
-                && !of_successors.is_empty()
+            if let (Some(hold), [_, ..]) = (round.invariants_hold, of_successors)
                 && !self.judge_successor(next, of_successors, index, work)
             {
                 hold.store(false, Relaxed);
             }
 
-            let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
             let origin = Origin { parent, action: index as u32 };
-            if round.known.is_none() {
-                work.push(round, print, origin, label);
-            } else if work.hold(Successor { print, origin, kind: kind as u32 }, label) {
-                if let Some(next) = reached {
+            let kind = kind as u32;
+            if const { needs_drop::<D::State>() }
+                && let Some(table) = *sharing
+            {
+                let Some(next) = reached else { unreachable!("the action is enabled") };
+                let (print, next) = table.share(round.fingerprinter.print(&next), next);
+                work.offer(round, print, next.get());
+                if work.add(round, Successor { print, origin, kind }, label) {
                     kept.push(next);
                 }
-                if work.held.is_full() {
-                    drop_known(kept, round, work);
+            } else {
+                let print = print_and_visit(self.model, round, next, |print, state| work.offer(round, print, state));
+                if work.add(round, Successor { print, origin, kind }, label)
+                    && let Some(next) = reached
+                {
+                    kept.push(Stored::Own(next));
                 }
+            }
+            if work.held.is_full() {
+                drop_known(kept, round, work);
             }
         }
 
@@ -503,6 +530,11 @@ impl<D: Describe> Stepper<'_, D> {
 /// it is rare for small states without a heap, which cannot fill the memory in between.
 const fn actions_between_polls<S>() -> usize {
     if needs_drop::<S>() || size_of::<S>() > 1024 { 32 } else { 1024 }
+}
+
+/// Returns the number of states that take memory of their own, beside that of the table.
+fn count_own<S>(states: &[Stored<S>]) -> usize {
+    states.iter().filter(|state| matches!(state, Stored::Own(_))).count()
 }
 
 /// Drops those of the held successors that are known, while they are still in the cache. They are the last of `kept`.

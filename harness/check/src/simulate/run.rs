@@ -96,7 +96,7 @@ fn try_walks(
 ) -> (Order, Option<Collision>) {
     let claims = &Claims::new(model, &|_| false);
     let walks = &Walks { length: walks.length.min(TRIAL_LENGTH), ..*walks };
-    let table = Table::new(true);
+    let table = Table::new(model, true);
     let key = if model.hash_omits().is_some() { Key::Hash } else { Key::Exact(&table) };
     let trial = || {
         let (order, taken) = (Order::Listed, Taken::default());

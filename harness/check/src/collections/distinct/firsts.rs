@@ -6,7 +6,7 @@
 #[derive(Default)]
 pub(crate) struct Firsts {
     /// Hashes with their places. The length is a power of two, and at least a quarter have the place [`EMPTY`].
-    slots: Vec<(u64, usize)>,
+    slots: Box<[(u64, usize)]>,
     len: usize,
 }
 
@@ -24,7 +24,7 @@ impl Firsts {
             self.grow();
         }
         let at = self.slot_of(hash);
-        let slot = &mut self.slots.as_mut_slice()[at];
+        let slot = &mut self.slots[at];
         if slot.1 == EMPTY {
             *slot = (hash, place);
             self.len += 1;
@@ -35,7 +35,7 @@ impl Firsts {
     /// Returns the slot that has this hash, or the empty one that it would take.
     #[inline]
     fn slot_of(&self, hash: u64) -> usize {
-        let slots = self.slots.as_slice();
+        let slots = &*self.slots;
         let mask = slots.len() - 1;
         // The callers' hashes may have the same bits in some positions, so all bits are mixed into the upper ones.
         let mut at = (hash.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> mask.leading_zeros()) as usize;
@@ -48,10 +48,12 @@ impl Firsts {
     #[cold]
     fn grow(&mut self) {
         let larger = vec![(0, EMPTY); (2 * self.slots.len()).max(8)];
-        for (hash, place) in std::mem::replace(&mut self.slots, larger) {
+        let smaller = std::mem::replace(&mut self.slots, larger.into());
+        let mut rest = &*smaller;
+        while let &[(hash, place), ref others @ ..] = rest {
+            rest = others;
             if place != EMPTY {
-                let at = self.slot_of(hash);
-                self.slots[at] = (hash, place);
+                self.slots[self.slot_of(hash)] = (hash, place);
             }
         }
     }

@@ -16,13 +16,22 @@ impl<'a> DepthFirst<'a> {
     /// Returns a search that stands in for the rest of a breadth-first one. It gives up once that may have another
     /// result, or will probably be needed anyway.
     pub(crate) fn continuing(stepper: &'a dyn AnyStepper, handover: Handover<'a>) -> Result<Self, String> {
+        let threads = handover.search.options.threads;
+        Self::continuing_on(threads, stepper, handover)
+    }
+
+    /// Returns the beginning of the same search on one thread, whose lead does not depend on timing.
+    pub(crate) fn beginning_alone(stepper: &'a dyn AnyStepper, handover: Handover<'a>) -> Result<Self, String> {
+        Ok(Self { most_work: handover.search.work() + SEQUENTIAL_WORK, ..Self::continuing_on(1, stepper, handover)? })
+    }
+
+    fn continuing_on(threads: usize, stepper: &'a dyn AnyStepper, handover: Handover<'a>) -> Result<Self, String> {
         let Handover { search, partitions, initial_states, frontier, sampled, goals } = handover;
         let mut new = Self {
             roots: (1..=initial_states).collect(),
             inherited: Some(frontier),
             goals,
-            splits_from: search.work() + SEQUENTIAL_WORK,
-            ..Self::with(stepper, search, partitions)?
+            ..Self::with(stepper, search, partitions, threads)?
         };
         if let Some(states) = sampled {
             new.share_sample(SharedSample::continuing(new.search.any, new.search.options.memory, &states));
@@ -63,6 +72,5 @@ impl<'a> DepthFirst<'a> {
     }
 }
 
-/// Number of states plus steps that the first worker does alone. Many deep bugs show soon, and their counterexamples
-/// then do not depend on the timing of threads.
+/// Number of states plus steps in the beginning of a search. Many deep bugs show so soon.
 const SEQUENTIAL_WORK: u64 = 1 << 14;

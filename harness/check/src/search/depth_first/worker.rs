@@ -36,8 +36,6 @@ pub(super) struct Task<'a> {
     pub(super) quota: Option<u64>,
     /// Number of expanded states plus steps after which a worker ends the round.
     pub(super) most_work: u64,
-    /// Whether a worker may give a part of its stack to another.
-    pub(super) may_split: bool,
     pub(super) end: Instant,
 }
 
@@ -86,7 +84,7 @@ impl Worker {
         }
         // A split copies the path, which must not take longer than the work since the last one.
         let is_worth_it = self.expanded - self.expanded_at_split >= self.stack.path.len() as u64;
-        if task.may_split && waiting > 1 && is_worth_it && task.exchange.is_wanted() {
+        if waiting > 1 && is_worth_it && task.exchange.is_wanted() {
             task.exchange.offer(self.stack.split());
             self.expanded_at_split = self.expanded;
         }

@@ -22,8 +22,8 @@ impl SharedPartition<'_> {
     #[inline]
     pub(crate) fn home_word(&self, print: Print) -> u64 {
         let home = home_among(self.low.len(), print.low);
-        if let Some(id) = self.ids.get(home) {
-            std::hint::black_box(id.load(Relaxed));
+        if home < self.ids.len() {
+            std::hint::black_box(self.ids[home].load(Relaxed));
         }
         self.low[home].load(Relaxed)
     }
@@ -52,19 +52,20 @@ impl SharedPartition<'_> {
     #[expect(clippy::inline_always, reason = "the compiler would call it for each step")]
     #[inline(always)]
     fn find_or_take(&self, print: Print, mut seen: u64) -> (usize, bool) {
-        let high = print.high.max(1);
         let mut slot = home_among(self.low.len(), print.low);
         loop {
             if seen == 0 {
                 let Err(other) = self.low[slot].compare_exchange(0, print.low, Relaxed, Relaxed) else {
                     if let Some(words) = self.high {
-                        words[slot].store(high, Relaxed);
+                        words[slot].store(print.high.max(1), Relaxed);
                     }
                     return (slot, true);
                 };
                 seen = other;
             }
-            if seen == print.low && self.high.is_none_or(|words| written(|| words[slot].load(Relaxed)) == high) {
+            if seen == print.low
+                && self.high.is_none_or(|words| written(|| words[slot].load(Relaxed)) == print.high.max(1))
+            {
                 return (slot, false);
             }
             slot = (slot + 1) & (self.low.len() - 1);
