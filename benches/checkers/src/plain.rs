@@ -8,6 +8,7 @@
 
 mod bare;
 mod run;
+mod summary;
 
 use crate::cost::Cost;
 use crate::in_own_process;
@@ -17,9 +18,12 @@ use proofmark_bench_runner::options::{Parts, Runs, chosen};
 use proofmark_bench_runner::{Measurement, json, print_line};
 use proofmark_vocabulary::Checkable;
 use run::Subject;
+use summary::{Timing, summarise};
 
 /// Whether this is the suite `plain`, and not `unoptimised`.
 pub const IS_OPTIMISED: bool = !cfg!(debug_assertions);
+
+const SUITE: &str = if IS_OPTIMISED { "plain" } else { "unoptimised" };
 
 /// A model with its constants.
 pub struct Case {
@@ -49,8 +53,7 @@ impl Case {
     /// Returns a case whose model has no violation, so that all checkers explore all its states. No name may begin with
     /// another.
     pub fn new<M: Checkable>(name: &str, make: fn() -> M) -> Self {
-        let suite = if IS_OPTIMISED { "plain" } else { "unoptimised" };
-        Self { name: format!("{suite}/{name}"), run: Box::new(move |subject, threads| subject.run(make(), threads)) }
+        Self { name: format!("{SUITE}/{name}"), run: Box::new(move |subject, threads| subject.run(make(), threads)) }
     }
 }
 
@@ -60,19 +63,21 @@ impl Case {
 /// If a search fails, or the checkers find different states.
 pub fn main(cases: &[Case]) -> Result<()> {
     let options = Options::parse();
+    let mut timings = Vec::new();
     for case in options.parts.choose(cases, |case| case.name.clone()) {
         for &threads in &options.threads {
             match options.only {
                 Some(subject) => print_line(&(case.run)(subject, threads)),
-                None => measure(&case.name, threads, &options)?,
+                None => timings.extend(measure(&case.name, threads, &options)?),
             }
         }
     }
+    summarise(&timings, &options.threads).iter().for_each(Measurement::print);
     Ok(())
 }
 
 /// Measures the checkers in turn, so that a change in the machine's load affects them alike.
-fn measure(bench: &str, threads: usize, options: &Options) -> Result<()> {
+fn measure<'a>(bench: &'a str, threads: usize, options: &Options) -> Result<Vec<Timing<'a>>> {
     let mut subjects = chosen(&options.by);
     subjects.retain(|&subject| threads == 1 || subject != Subject::Bare);
     let results = options.runs.alternate(&subjects, |subject| {
@@ -82,15 +87,17 @@ fn measure(bench: &str, threads: usize, options: &Options) -> Result<()> {
         in_own_process::<Cost>(bench, subject, threads)
     })?;
 
-    for (subject, runs) in subjects.iter().zip(&results) {
+    let mut timings = Vec::new();
+    for (&subject, runs) in subjects.iter().zip(&results) {
         let states = results[0][0].count;
         ensure!(runs.iter().all(|run| run.count == states), "{bench}: {} finds other states", subject.name());
-        let print = |metric, value: &dyn Fn(&Cost) -> f64| {
+        let of = |metric, value: &dyn Fn(&Cost) -> f64| {
             let params = json!({ "threads": threads, "states": states });
-            Measurement::of(bench, subject.name(), params, metric, runs.iter().map(value).collect()).print();
+            Measurement::of(bench, subject.name(), params, metric, runs.iter().map(value).collect())
         };
-        print("states/s", &|run| states as f64 / if threads == 1 { run.processor_seconds } else { run.seconds });
-        print("bytes per state", &|run| run.peak_bytes as f64 / states as f64);
+        of("states/s", &|run| states as f64 / if threads == 1 { run.processor_seconds } else { run.seconds }).print();
+        of("bytes per state", &|run| run.peak_bytes as f64 / states as f64).print();
+        timings.push(Timing { bench, subject, threads, seconds: of("seconds", &|run| run.seconds).median });
     }
-    Ok(())
+    Ok(timings)
 }
