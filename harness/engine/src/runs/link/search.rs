@@ -3,7 +3,10 @@
 //! The runs come in rounds. Each round is planned from the seed and the results of earlier rounds alone, so the number
 //! of threads changes nothing.
 
+mod verdict;
+
 use super::context::Context;
+use super::experiments;
 use super::graph::{ActionId, EdgeId, Graph, StateId};
 use super::job::{Finished, Job, Mode};
 use super::late_threads::LateThreads;
@@ -17,12 +20,10 @@ use super::starts::Starts;
 use super::tally::{Tally, gaps};
 use super::tour_length::min_tour_steps;
 use super::workers::Control;
-use super::{experiments, shrink};
 use crate::runs::coverage::Coverage;
 use fastrand::Rng;
 use proofmark_base::Verdict;
-use proofmark_check::internal::{Path, cover_lazily, debug_line};
-use proofmark_check::text::{abridge, bytes, count, duration, plural};
+use proofmark_check::internal::{Path, cover_lazily};
 use proofmark_check::{Watch, memory};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -159,6 +160,14 @@ enum Walk {
     Generated,
 }
 
+/// Whether the user's time limit may stop some runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TimeLimit {
+    Applies,
+    /// A sample that has used up its time still needs these runs for its verdict.
+    Ignored,
+}
+
 /// A reason why the search ends early.
 enum Stop {
     Failed(Box<Record>),
@@ -230,7 +239,7 @@ impl Search<'_> {
             return Ok(());
         }
         let jobs = self.recent_jobs.iter().map(|job| Job { pace: Pace::Hurried, ..job.clone() }).collect();
-        self.perform_without_coverage(jobs, Mode::Search)
+        self.perform_without_coverage(jobs, TimeLimit::Applies)
     }
 
     /// Waits for the threads that the last runs have left behind, and looks for the cause of their panics.
@@ -242,12 +251,11 @@ impl Search<'_> {
         self.late_threads.wait(&|| {});
         // Other tests may have caused the wait, so it must not use up the time limit.
         self.start += start.elapsed();
-        // The verdict needs this even after the time limit, as it needs the decoys.
-        self.perform_without_coverage(Vec::new(), Mode::Decoys)
+        self.perform_without_coverage(Vec::new(), TimeLimit::Ignored)
     }
 
-    fn perform_without_coverage(&mut self, jobs: Vec<Job>, mode: Mode) -> Result<(), Stop> {
-        let (runs, stop) = self.perform(jobs, mode);
+    fn perform_without_coverage(&mut self, jobs: Vec<Job>, time_limit: TimeLimit) -> Result<(), Stop> {
+        let (runs, stop) = self.perform(jobs, time_limit);
         match runs.into_iter().find(|run| run.record.ends_search()) {
             Some(failed) => Err(Stop::Failed(Box::new(failed.record))),
             None => stop.map_or(Ok(()), Err),
@@ -421,13 +429,14 @@ impl Search<'_> {
     }
 
     fn round(&mut self, plans: Vec<(StateId, Plan)>, mode: Mode) -> Result<(), Stop> {
-        if let Some(stop) = self.poll(0, mode) {
+        let time_limit = if mode == Mode::Decoys { TimeLimit::Ignored } else { TimeLimit::Applies };
+        if let Some(stop) = self.poll(0, time_limit) {
             return Err(stop);
         }
 
         let jobs =
             plans.into_iter().map(|(initial, plan)| self.context.job(initial, plan, self.rng.u64(..), mode)).collect();
-        let (runs, stop) = self.perform(jobs, mode);
+        let (runs, stop) = self.perform(jobs, time_limit);
 
         for run in runs {
             self.tally.add(&run);
@@ -449,11 +458,11 @@ impl Search<'_> {
     }
 
     /// Returns the runs up to the first failure, and the limit that has cut them short.
-    fn perform(&mut self, jobs: Vec<Job>, mode: Mode) -> (Vec<Finished>, Option<Stop>) {
+    fn perform(&mut self, jobs: Vec<Job>, time_limit: TimeLimit) -> (Vec<Finished>, Option<Stop>) {
         let mut stop = None;
         let mut recent = std::mem::take(&mut self.recent_jobs);
         let runs = experiments::perform(self.context, jobs, &mut recent, &mut |steps| {
-            stop = self.poll(steps, mode).or(stop.take());
+            stop = self.poll(steps, time_limit).or(stop.take());
             match stop {
                 None => Control::Continue,
                 Some(Stop::Interrupted) => Control::Interrupt,
@@ -479,7 +488,7 @@ impl Search<'_> {
     }
 
     /// Reports the progress with the steps of the current round, and returns a reason to stop.
-    fn poll(&self, steps_of_round: u64, mode: Mode) -> Option<Stop> {
+    fn poll(&self, steps_of_round: u64, time_limit: TimeLimit) -> Option<Stop> {
         let elapsed = self.start.elapsed();
         let steps = self.tally.steps + steps_of_round;
         let memory = memory::resident();
@@ -494,97 +503,13 @@ impl Search<'_> {
         if memory > limit {
             return Some(Stop::Memory(limit));
         }
-        // A sample that has used up its time still needs the decoys for its verdict.
-        if mode != Mode::Decoys && self.options.timeout.is_some_and(|timeout| self.spent.time + elapsed >= timeout) {
+        let is_late = self.options.timeout.is_some_and(|timeout| self.spent.time + elapsed >= timeout);
+        if is_late && time_limit == TimeLimit::Applies {
             return Some(Stop::Timeout);
         }
         None
     }
-
-    fn verdict(&mut self, ended: Result<(), Stop>) -> Outcome {
-        let is_sample = self.options.sample.is_some();
-        match ended {
-            Err(Stop::Failed(record)) => {
-                return Outcome::of(shrink::explain(self.context, *record, &self.starts, self.watch));
-            }
-            Err(Stop::Interrupted) => return Outcome::new(Verdict::Incomplete, "it was interrupted"),
-            Err(Stop::Memory(limit)) => {
-                let limit = bytes(limit);
-                return Outcome::new(
-                    Verdict::Incomplete,
-                    format!(
-                        "the process grew beyond {limit} during the runs\nIf the code leaks nothing, raise `max_memory`."
-                    ),
-                );
-            }
-            Err(Stop::Timeout) if is_sample => {
-                let ended = self.try_decoys().and_then(|()| self.judge_late_threads());
-                return self.verdict(ended);
-            }
-            Err(Stop::Timeout) => {
-                let limit = duration(self.options.timeout.unwrap_or_default().as_secs_f64());
-                return Outcome::new(
-                    Verdict::Incomplete,
-                    format!("the runs reached their `time_limit` of {limit}\n{ADVICE}"),
-                );
-            }
-            Ok(()) => {}
-        }
-
-        if let Some(record) = self.undecided.take() {
-            return Outcome::of(shrink::explain(self.context, record, &self.starts, self.watch));
-        }
-        if !is_sample && let Some(cut) = self.tour_cut {
-            return Outcome::new(Verdict::Incomplete, self.describe(cut));
-        }
-        if let Some(reason) = gaps::vacuity(&self.tally, self.is_complete()) {
-            return Outcome::new(Verdict::Vacuous, reason);
-        }
-        if !self.tally.is_selective {
-            return Outcome::new(Verdict::Vacuous, ACCEPTS_ALL);
-        }
-        Outcome::new(Verdict::Ok, "")
-    }
-
-    fn describe(&self, cut: Cut) -> String {
-        let graph = &self.context.graph;
-        let limit = count(self.options.max_transitions);
-        match cut {
-            Cut::Unfinished => format!("the tour was cut short\n{ADVICE}"),
-            Cut::LargeModel if graph.edges.len() as u64 - graph.leaving <= self.options.max_transitions => {
-                format!("the model's states do not fit into half of `max_memory`, so it got no tour\n{ADVICE}")
-            }
-            Cut::LargeModel => {
-                format!("the model exceeds `max_transitions` ({limit}), so it got only random walks\n{ADVICE}")
-            }
-            Cut::LongTour => format!(
-                "the model is so deep that its tour needs over {STEPS_FOR_TRANSITION} times as many steps as \
-                 `max_transitions` ({limit})\n{ADVICE}"
-            ),
-            Cut::ManyPositions => format!(
-                "the comparisons leave so many model states possible that the tour exceeds `max_transitions` \
-                 ({limit})\nCompare more in `agree`. {ADVICE}"
-            ),
-            Cut::Withheld { state, action } => format!(
-                "{} was never requested in a state that the code may have reached\nThat state is {}\n{WITHHELD_ADVICE}",
-                debug_line(graph.action(action)),
-                abridge(&debug_line(graph.state(state)), 1_000)
-            ),
-            Cut::Unrepeatable => format!(
-                "{} never requested, in states that the code reached once but not again\n\
-                 Make its choices deterministic, or ask for a `sample`.",
-                plural(self.map.untried as usize, "action was", "actions were")
-            ),
-        }
-    }
 }
-
-const ADVICE: &str = "Choose smaller constants, raise the limit, or ask for a `sample`.";
-const WITHHELD_ADVICE: &str = "The code may also be in another state of the model, which disables the action or is \
-    outside the boundary.\n\
-    Compare more in `agree`, use `internal_on_demand` or `try_forbidden` for that other state, or ask for a `sample`.";
-const ACCEPTS_ALL: &str = "it checks no result, and accepts every state of the model\n\
-    Check a result with `step.returns` in `perform`, or a value with `model.equals` in `agree`. Assertions do not count.";
 
 /// Length of the states' texts that are searched for omitted variables before the runs.
 const SAMPLE_BYTES: usize = 128 << 10;
