@@ -3,7 +3,7 @@
 //! They are compiled for each test, so each only erases the types of its closure and stores that in the link.
 
 use super::{Driver, Result, States, Step};
-use crate::runs::link::code::{Create, Perform};
+use crate::runs::link::code::{Create, Perform, Reply};
 use proofmark_base::set_once;
 use proofmark_check::internal::{action_of, state_of};
 use proofmark_vocabulary::Checkable;
@@ -22,16 +22,24 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
     /// Sets how the code performs an action. The [`Step`] checks what it returns.
     #[track_caller]
     pub fn perform(
-        self,
+        mut self,
         perform: impl Fn(&mut C, &M::Action, &mut Step<'_, M>) -> Result + Send + Sync + 'static,
     ) -> Self {
-        self.perform_async(async move |code, action, step| perform(code, action, step))
+        let erased: Arc<Perform> = Arc::new(move |code, action, filter| {
+            Reply::Ready(perform(typed(code), action_of::<M>(action), &mut Step::new(filter)))
+        });
+        set_once(&mut self.link.code.perform, "`perform`", erased);
+        self
     }
 
     /// Adds a comparison of the code with the model's state. It is called once after `create`, and once after each step.
     /// All comparisons must fit the same state.
-    pub fn agree(self, agree: impl Fn(&mut C, &mut States<'_, M>) -> Result + Send + Sync + 'static) -> Self {
-        self.agree_async(async move |code, states| agree(code, states))
+    pub fn agree(mut self, agree: impl Fn(&mut C, &mut States<'_, M>) -> Result + Send + Sync + 'static) -> Self {
+        self.link
+            .code
+            .agree
+            .push(Arc::new(move |code, filter| Reply::Ready(agree(typed(code), &mut States::new(filter)))));
+        self
     }
 
     /// Like [`create`](Self::create), with an async closure.
@@ -55,7 +63,8 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         let perform = Arc::new(perform);
         let erased: Arc<Perform> = Arc::new(move |code, action, filter| {
             let perform = Arc::clone(&perform);
-            Box::pin(async move { perform(typed(code), action_of::<M>(action), &mut Step::new(filter)).await })
+            let call = async move { perform(typed(code), action_of::<M>(action), &mut Step::new(filter)).await };
+            Reply::Later(Box::pin(call))
         });
         set_once(&mut self.link.code.perform, "`perform`", erased);
         self
@@ -69,7 +78,7 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
         let agree = Arc::new(agree);
         self.link.code.agree.push(Arc::new(move |code, filter| {
             let agree = Arc::clone(&agree);
-            Box::pin(async move { agree(typed(code), &mut States::new(filter)).await })
+            Reply::Later(Box::pin(async move { agree(typed(code), &mut States::new(filter)).await }))
         }));
         self
     }

@@ -279,7 +279,7 @@ impl<M: Checkable, C: 'static> Driver<M, C> {
 
     fn assign(mut self, role: Role, actions: impl Fn(&M::Action) -> bool + Send + Sync + 'static) -> Self {
         let predicate: Predicate = Arc::new(move |action| actions(action_of::<M>(action)));
-        self.link.roles.assigned.push((role, predicate));
+        self.link.roles.assign(role, predicate);
         self
     }
 }

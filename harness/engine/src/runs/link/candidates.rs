@@ -59,7 +59,18 @@ impl Candidates {
 
     /// Returns a fingerprint of the set of states.
     pub(super) fn key(&self, graph: &RunGraph<'_>) -> u64 {
-        self.all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state)))
+        match self.all[..] {
+            [only] => graph.state_key(only.state),
+            ref all => all.iter().fold(0, |sum, candidate| sum.wrapping_add(graph.state_key(candidate.state))),
+        }
+    }
+
+    /// Returns the state of the code, if that is known and no internal step can change it.
+    pub(super) fn only_state(&self, graph: &Graph) -> Option<StateId> {
+        match self.all[..] {
+            [only] if !graph.roles.has_internal_steps() => Some(only.state),
+            _ => None,
+        }
     }
 
     /// Returns the state whose requests are exactly those of the run, if there is one.
@@ -106,6 +117,11 @@ impl Candidates {
     ) -> Result<(), Cause> {
         if !graph.roles.is_deterministic() {
             self.note_request(graph, request);
+        } else if let [only] = &mut self.all[..]
+            && let Some(edge) = graph.edge_of(only.state, request)
+        {
+            *only = only.then(graph, request, Some(edge), manner_of_request(edge), record);
+            return Ok(());
         }
         self.add_internal_steps(graph, record)?;
 
@@ -150,12 +166,12 @@ impl Candidates {
     /// Adds the behaviours that continue with internal steps, keeps one for each state, and computes the edges of those
     /// states.
     pub(super) fn add_internal_steps(&mut self, graph: &mut RunGraph<'_>, record: &mut Record) -> Result<(), Cause> {
-        let has_internal_steps = graph.roles.has_internal_steps();
-        if self.all.len() == 1 && !has_internal_steps {
-            graph.expand(self.all[0].state);
+        if let Some(state) = self.only_state(graph) {
+            graph.expand(state);
             return Ok(());
         }
 
+        let has_internal_steps = graph.roles.has_internal_steps();
         self.seen.clear();
         let mut given = std::mem::take(&mut self.all).into_iter().peekable();
         let mut next = 0;
@@ -186,6 +202,10 @@ impl Candidates {
 
     /// Keeps the behaviours that pass a test, and returns true. If none does, keeps all and returns false.
     pub(super) fn narrow(&mut self, passes: &dyn Fn(&Candidate) -> bool) -> bool {
+        if let [only] = &self.all[..] {
+            return passes(only);
+        }
+
         let mut kept = 0;
         for index in 0..self.all.len() {
             if passes(&self.all[index]) {
@@ -204,14 +224,15 @@ impl Candidate {
     /// Returns this behaviour with one more move.
     fn then(self, graph: &Graph, action: ActionId, edge: Option<&Edge>, manner: Manner, record: &mut Record) -> Self {
         let tip = Some(record.moves.len() as MoveId);
+        let is_unrequested = matches!(manner, Manner::Chosen | Manner::Internal);
         record.moves.push(Move {
             parent: self.tip,
-            action: graph.action(action).clone(),
+            unrequested: if is_unrequested { Some(graph.action(action).clone()) } else { None },
             edge: edge.map(|edge| edge.id),
             manner,
             step: record.requests.len(),
         });
-        let cost = self.cost + u32::from(matches!(manner, Manner::Chosen | Manner::Internal));
+        let cost = self.cost + u32::from(is_unrequested);
         Self { state: edge.map_or(self.state, |edge| edge.to), tip, cost, before: self.state, action, manner }
     }
 }
@@ -235,14 +256,20 @@ fn offer<'a>(graph: &'a Graph, state: StateId, seen: &mut HashSet<StateId, Fixed
 
 /// Returns how an edge answers a request, if it does.
 fn manner(graph: &Graph, request: ActionId, edge: &Edge) -> Option<Manner> {
+    if edge.action == request {
+        return Some(manner_of_request(edge));
+    }
+    let is_chosen =
+        edge.status == Status::Enabled && graph.roles.may_choose(graph.action(request), graph.action(edge.action));
+    is_chosen.then_some(Manner::Chosen)
+}
+
+/// Returns how an edge answers a request for its own action.
+fn manner_of_request(edge: &Edge) -> Manner {
     match edge.status {
-        Status::Enabled if edge.action == request => Some(Manner::Requested),
-        Status::Forbidden if edge.action == request => Some(Manner::Refused),
-        Status::Ignored if edge.action == request => Some(Manner::Ignored),
-        Status::Enabled if graph.roles.may_choose(graph.action(request), graph.action(edge.action)) => {
-            Some(Manner::Chosen)
-        }
-        _ => None,
+        Status::Enabled => Manner::Requested,
+        Status::Forbidden => Manner::Refused,
+        Status::Ignored => Manner::Ignored,
     }
 }
 

@@ -11,7 +11,7 @@ use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-/// The closures of a driver. All are async, so that one loop serves both kinds of code.
+/// The closures of a driver. Each may be async, and one loop serves both kinds of code.
 #[derive(Clone, Default)]
 pub(crate) struct Code {
     pub(crate) create: Option<Arc<Create>>,
@@ -33,11 +33,17 @@ pub(super) struct Scheduling {
     waiting_actions: Mutex<Vec<AnyAction>>,
 }
 
+/// The answer of a closure that each step calls. Only an async one pays for a future.
+pub(crate) enum Reply<'a> {
+    Ready(Result),
+    Later(Pending<'a, ()>),
+}
+
 pub(crate) type Pending<'a, T> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
 
 pub(crate) type Create = dyn for<'a> Fn(&'a AnyState) -> Pending<'a, Box<dyn Any>> + Send + Sync;
-pub(crate) type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
-type Agree = dyn for<'a> Fn(&'a mut dyn Any, Filter<'a>) -> Pending<'a, ()> + Send + Sync;
+pub(crate) type Perform = dyn for<'a> Fn(&'a mut dyn Any, &'a AnyAction, Filter<'a>) -> Reply<'a> + Send + Sync;
+type Agree = dyn for<'a> Fn(&'a mut dyn Any, Filter<'a>) -> Reply<'a> + Send + Sync;
 type BlockOn = dyn Fn(Pin<&mut (dyn Future<Output = ()> + '_)>) + Send + Sync;
 
 impl Scheduling {

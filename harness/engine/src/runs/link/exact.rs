@@ -32,7 +32,7 @@ impl ExactStates {
             return;
         }
         for next in &record.moves[self.first + self.moves.len()..] {
-            self.moves.push_back(self.take(graph, next));
+            self.moves.push_back(self.take(graph, record, next));
         }
         while record.moves.get(self.first).is_some_and(|old| old.step + 1 < record.requests.len()) {
             self.moves.pop_front();
@@ -42,19 +42,28 @@ impl ExactStates {
 
     /// Returns the state before a candidate's last move.
     pub(super) fn before<'a>(&'a self, graph: &'a Graph, candidate: &Candidate) -> &'a AnyState {
-        self.get(candidate.tip).map_or_else(|| graph.state(candidate.before), |ends| &ends.before)
+        match self.get(candidate.tip) {
+            Some(ends) => &ends.before,
+            None => graph.state(candidate.before),
+        }
     }
 
     /// Returns a candidate's last state.
     pub(super) fn after<'a>(&'a self, graph: &'a Graph, candidate: &Candidate) -> &'a AnyState {
-        self.get(candidate.tip).map_or_else(|| graph.state(candidate.state), |ends| &ends.after)
+        match self.get(candidate.tip) {
+            Some(ends) => &ends.after,
+            None => graph.state(candidate.state),
+        }
     }
 
     fn get(&self, id: Option<MoveId>) -> Option<&Ends> {
+        if self.moves.is_empty() {
+            return None;
+        }
         self.moves.get((id? as usize).checked_sub(self.first)?)?.as_ref()
     }
 
-    fn take(&self, graph: &Graph, next: &Move) -> Option<Ends> {
+    fn take(&self, graph: &Graph, record: &Record, next: &Move) -> Option<Ends> {
         let edge = next.edge.map(|id| graph.edges[id as usize]);
         let before = match self.get(next.parent) {
             Some(parent) => parent.after.clone(),
@@ -65,7 +74,7 @@ impl ExactStates {
         };
 
         // Nothing bounds an omitted counter, so a long walk may overflow it. The run then continues with the graph's.
-        let after = panics::tolerate(|| graph.model.next_state(&before, next.action.clone())).flatten();
+        let after = panics::tolerate(|| graph.model.next_state(&before, record.action_of(next).clone())).flatten();
         let stored = graph.state(edge.to);
         Some(Ends { before, after: after.filter(|after| same(after, stored)).unwrap_or_else(|| stored.clone()) })
     }

@@ -74,9 +74,11 @@ impl<'a> Filter<'a> {
         fits: &dyn Fn(&'a AnyState) -> bool,
         expected: &dyn Fn(&'a AnyState) -> Option<String>,
     ) -> Result {
-        // A closure that panics for an unrelated state depends on the state too.
-        let is_rejected = |decoy: &&'a AnyState| !panics::tolerate(|| fits(decoy)).unwrap_or(false);
-        self.findings.is_selective |= self.decoys.iter().any(is_rejected);
+        if !self.decoys.is_empty() {
+            // A closure that panics for an unrelated state depends on the state too.
+            let is_rejected = |decoy: &&'a AnyState| !panics::tolerate(|| fits(decoy)).unwrap_or(false);
+            self.findings.is_selective |= self.decoys.iter().any(is_rejected);
+        }
 
         let Self { graph, exact, .. } = *self;
         let state = |candidate: &Candidate| exact.after(graph, candidate);

@@ -99,13 +99,14 @@ pub(super) enum Status {
     Ignored,
 }
 
-struct ActionFacts {
+/// An action, with what the user has said about it and the indices of its kinds.
+pub(super) struct ActionFacts {
     action: AnyAction,
     /// A fingerprint of the text, if the graph is lazy and the action is listed.
     key: u64,
-    usage: Usage,
-    kind: usize,
-    nested_kinds: Box<[usize]>,
+    pub(super) usage: Usage,
+    pub(super) kind: usize,
+    pub(super) nested_kinds: Box<[usize]>,
     /// The action that was listed after this one last time. Trying it first saves most lookups by text.
     follower: ActionId,
     /// The last state that got an edge with this action.
@@ -350,6 +351,10 @@ impl Graph {
     /// Returns the IDs of all actions that were listed so far, whether or not they are enabled.
     pub(super) fn action_ids(&self) -> Range<ActionId> {
         0..self.facts.len() as ActionId
+    }
+
+    pub(super) fn facts(&self, action: ActionId) -> &ActionFacts {
+        &self.facts[action as usize]
     }
 
     pub(super) fn usage(&self, action: ActionId) -> Usage {

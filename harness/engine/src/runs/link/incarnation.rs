@@ -406,7 +406,8 @@ impl Runner<'_> {
         let retries_change = std::mem::take(&mut self.retries_change);
         let earlier = self.run.candidates.all.clone();
         let before = self.window_of_candidates();
-        self.run.request(request)?;
+        let monitor = self.run.monitor;
+        self.run.request(request, &mut monitor.record())?;
         let possible = self.run.candidates.all.clone();
 
         let settled = self.window.clone();

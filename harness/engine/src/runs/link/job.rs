@@ -8,7 +8,7 @@ use super::moves::Moves;
 use super::plan::Plan;
 use super::record::{Fatal, Pace, Record};
 use proofmark_base::lock;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// A run that is to be done.
@@ -41,9 +41,13 @@ pub(super) struct Monitor {
     /// The way in which the code has ended a simulated process, and with that the work of this thread.
     pub(super) death: OnceLock<Fatal>,
     /// Number of calls of the code, and of steps, in all runs of this thread.
-    pub(super) calls: AtomicU64,
-    pub(super) steps: AtomicU64,
+    pub(super) calls: Counter,
+    pub(super) steps: Counter,
 }
+
+/// A number that any thread may read. Only the thread of the current run changes it, which needs no atomic addition.
+#[derive(Default)]
+pub(super) struct Counter(AtomicU64);
 
 /// A run that has ended.
 #[derive(Default)]
@@ -78,5 +82,15 @@ impl Monitor {
 
     pub(super) fn record(&self) -> MutexGuard<'_, Record> {
         lock(&self.record)
+    }
+}
+
+impl Counter {
+    pub(super) fn get(&self) -> u64 {
+        self.0.load(Relaxed)
+    }
+
+    pub(super) fn increment(&self) {
+        self.0.store(self.0.load(Relaxed) + 1, Relaxed);
     }
 }

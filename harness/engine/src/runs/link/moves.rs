@@ -22,20 +22,14 @@ pub(super) struct Moves {
 impl Moves {
     /// Adds a move along an edge to the numbers of the graph's kinds.
     pub(super) fn count(of_kinds: &mut [Self], graph: &Graph, record: &Record, passed: &Move, edge: &Edge) {
-        for kind in graph.kinds_of(edge.action) {
-            let moves = &mut of_kinds[kind];
-            match passed.manner {
-                Manner::Refused => moves.refused += 1,
-                Manner::Ignored => moves.ignored += 1,
-                Manner::Requested | Manner::Chosen | Manner::Internal => {
-                    moves.taken += 1;
-                    moves.changes += u64::from(edge.is_change());
-                    moves.internal += u64::from(graph.usage(edge.action).is_internal());
-                }
-            }
+        let facts = graph.facts(edge.action);
+        let is_internal = facts.usage.is_internal();
+        of_kinds[facts.kind].add_move(passed.manner, edge, is_internal);
+        for &kind in &facts.nested_kinds {
+            of_kinds[kind].add_move(passed.manner, edge, is_internal);
         }
 
-        if passed.manner == Manner::Chosen {
+        if matches!(passed.manner, Manner::Chosen) {
             let request = &record.requests[passed.step - 1];
             let is_declined = |other: &&Edge| other.is_change() && graph.action(other.action) == request;
             if let Some(declined) = graph.edges_of(edge.from).iter().find(is_declined) {
@@ -43,6 +37,18 @@ impl Moves {
                     of_kinds[kind].declined += 1;
                     of_kinds[kind].replaced += u64::from(edge.is_change());
                 }
+            }
+        }
+    }
+
+    fn add_move(&mut self, manner: Manner, edge: &Edge, is_internal: bool) {
+        match manner {
+            Manner::Refused => self.refused += 1,
+            Manner::Ignored => self.ignored += 1,
+            Manner::Requested | Manner::Chosen | Manner::Internal => {
+                self.taken += 1;
+                self.changes += u64::from(edge.is_change());
+                self.internal += u64::from(is_internal);
             }
         }
     }

@@ -29,24 +29,27 @@ pub(super) fn record<T>(inbox: &Arc<Inbox>, run: impl FnOnce() -> T) -> Result<T
     })
 }
 
-/// Awaits one of the user's closures. A panic ends here, so the code is not dropped while the thread unwinds, where a
+/// Calls one of the user's closures. A panic ends here, so the code is not dropped while the thread unwinds, where a
 /// second panic would abort the process.
-pub(super) async fn call<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Result<T, Cause> {
-    std::future::poll_fn(|context| {
-        RECORDER.restore();
-        ORIGIN.set(Some(Origin::Call));
-        let polled = panic::catch_unwind(AssertUnwindSafe(|| pending.as_mut().poll(context)));
-        ORIGIN.set(Some(Origin::Task));
-        RECORDER.restore();
+pub(super) fn call<T>(inbox: &Inbox, closure: impl FnOnce() -> T) -> Result<T, Cause> {
+    RECORDER.restore();
+    ORIGIN.set(Some(Origin::Call));
+    let result = panic::catch_unwind(AssertUnwindSafe(closure));
+    ORIGIN.set(Some(Origin::Task));
+    RECORDER.restore();
 
-        match polled {
-            // The call may wait for the task that has died.
-            Ok(Poll::Pending) if inbox.has_failed() => {
-                inbox.take_caught().map_or(Poll::Pending, |cause| Poll::Ready(Err(cause)))
-            }
-            Ok(poll) => poll.map_err(Cause::Error),
-            Err(payload) => Poll::Ready(Err(Cause::Panic(inbox.take_unwound(&*payload)))),
+    result.map_err(|payload| Cause::Panic(inbox.take_unwound(&*payload)))
+}
+
+/// Awaits the future of one of the user's closures. Each poll is a [`call`].
+pub(super) async fn complete<T>(inbox: &Inbox, mut pending: Pending<'_, T>) -> Result<T, Cause> {
+    std::future::poll_fn(|context| match call(inbox, || pending.as_mut().poll(context)) {
+        // The call may wait for the task that has died.
+        Ok(Poll::Pending) if inbox.has_failed() => {
+            inbox.take_caught().map_or(Poll::Pending, |cause| Poll::Ready(Err(cause)))
         }
+        Ok(poll) => poll.map_err(Cause::Error),
+        Err(cause) => Poll::Ready(Err(cause)),
     })
     .await
 }

@@ -42,6 +42,15 @@ impl Plan {
         Self::Regenerate(texts.iter().cloned().zip(origins.iter().cloned()).collect())
     }
 
+    /// Returns the usual number of steps of a run, or 0 if that is not known.
+    pub(super) fn expected_steps(&self) -> usize {
+        match self {
+            Self::Path(actions) => actions.len(),
+            Self::Walk { length, .. } | Self::Generate { length } => *length,
+            Self::Actions(_) | Self::Similar(_) | Self::Script(_) | Self::Explore { .. } | Self::Regenerate(_) => 0,
+        }
+    }
+
     /// Returns whether the actions are generated. A run has either only those, or none.
     pub(super) fn is_generated(&self) -> bool {
         match self {
@@ -153,7 +162,8 @@ impl<'a> Planner<'a> {
             avoided: if rng.f32() < AVOIDING_WALKS { Some(FixedState::with_seed(rng.u64(..))) } else { None },
             period: if rng.f32() < REPEATING_WALKS { Some(rng.usize(1..=MAX_PERIOD)) } else { None },
         };
-        Self { plan, rng, used: 0, history: Vec::new(), tried: HashSet::default(), detour: 0, idle: 0, bias }
+        let history = Vec::with_capacity(if plan.is_generated() { 0 } else { plan.expected_steps() });
+        Self { plan, rng, used: 0, history, tried: HashSet::default(), detour: 0, idle: 0, bias }
     }
 
     /// Returns the index of the next request at the position with this key and simplest state, or `None` if the run ends.

@@ -66,7 +66,8 @@ pub(super) type MoveId = u32;
 pub(super) struct Move {
     /// The move before it; `None` at the initial state.
     pub(super) parent: Option<MoveId>,
-    pub(super) action: AnyAction,
+    /// The action, if it is chosen or internal. [`Record::action_of`] also finds the others.
+    pub(super) unrequested: Option<AnyAction>,
     /// The edge in the graph of the run; `None` for a request that an internal step has done already.
     pub(super) edge: Option<EdgeId>,
     pub(super) manner: Manner,
@@ -201,6 +202,17 @@ pub(super) struct Mismatch {
 }
 
 impl Record {
+    /// Makes room for this many steps.
+    pub(super) fn reserve(&mut self, steps: usize) {
+        self.requests.reserve(steps);
+        self.visits.reserve(steps + 1);
+        self.moves.reserve(steps);
+    }
+
+    pub(super) fn action_of<'a>(&'a self, taken: &'a Move) -> &'a AnyAction {
+        taken.unrequested.as_ref().unwrap_or_else(|| &self.requests[taken.step - 1])
+    }
+
     /// Returns the moves of a behaviour, from the last to the first.
     pub(super) fn moves_back_from(&self, tip: Option<MoveId>) -> impl Iterator<Item = &Move> {
         let get = |id: Option<MoveId>| id.map(|id| &self.moves[id as usize]);
@@ -219,7 +231,7 @@ impl Record {
         let moves: Vec<_> = self.moves_back_from(tip).collect();
         let mut state = initial.clone();
         for next in moves.into_iter().rev().filter(|next| !matches!(next.manner, Manner::Refused | Manner::Ignored)) {
-            state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
+            state = model.next_state(&state, self.action_of(next).clone()).expect("a model is deterministic");
         }
         state
     }

@@ -7,7 +7,9 @@ use std::sync::Arc;
 /// The user's statements about the actions. By default, an action is requested where it is enabled.
 #[derive(Clone, Default)]
 pub(crate) struct Roles {
-    pub(crate) assigned: Vec<(Role, Predicate)>,
+    assigned: Vec<(Role, Predicate)>,
+    /// The bits of the roles that are assigned. Each step asks for them several times.
+    bits: u8,
     pub(crate) choices: Vec<Choice>,
     pub(crate) forbidden: Vec<Listing>,
     pub(crate) generator: Option<Arc<dyn Generator>>,
@@ -46,9 +48,18 @@ pub(super) enum Initiative {
     OnDemand,
 }
 
+impl Role {
+    const fn bit(self) -> u8 {
+        1 << self as u8
+    }
+}
+
 impl Usage {
+    /// The usage of an action that has no role.
+    const PLAIN: Self = Self { is_requested: true, initiative: Initiative::Never, is_tried_if_ignored: false };
+
     pub(super) fn is_internal(self) -> bool {
-        self.initiative != Initiative::Never
+        !matches!(self.initiative, Initiative::Never)
     }
 
     pub(super) fn is_excluded(self) -> bool {
@@ -57,6 +68,12 @@ impl Usage {
 }
 
 impl Roles {
+    /// Gives a role to the actions that a predicate selects.
+    pub(crate) fn assign(&mut self, role: Role, selects: Predicate) {
+        self.assigned.push((role, selects));
+        self.bits |= role.bit();
+    }
+
     /// Refuses the statements that have no effect in this model.
     pub(super) fn validate(&self) -> Result<(), String> {
         if self.has_internal_steps() {
@@ -80,6 +97,10 @@ impl Roles {
     }
 
     pub(super) fn usage(&self, action: &AnyAction) -> Usage {
+        if self.bits == 0 {
+            return Usage::PLAIN;
+        }
+
         let has = |role| self.assigned.iter().any(|(assigned, selects)| *assigned == role && selects(action));
         let initiative = if has(Role::InternalOnDemand) {
             Initiative::OnDemand
@@ -101,15 +122,19 @@ impl Roles {
 
     /// Returns the actions that are tried in a state, unless the model enables them.
     pub(super) fn forbidden_in(&self, state: &AnyState) -> Vec<AnyAction> {
-        self.forbidden.iter().flat_map(|list| list(state)).collect()
+        let mut actions = Vec::new();
+        for list in &self.forbidden {
+            actions.append(&mut list(state));
+        }
+        actions
     }
 
     pub(super) fn has(&self, role: Role) -> bool {
-        self.assigned.iter().any(|(assigned, _)| *assigned == role)
+        self.bits & role.bit() != 0
     }
 
     pub(super) fn has_internal_steps(&self) -> bool {
-        self.assigned.iter().any(|(role, _)| INTERNAL.contains(role))
+        self.bits & INTERNAL_BITS != 0
     }
 
     /// Returns whether the requests alone decide the model's state.
@@ -118,4 +143,4 @@ impl Roles {
     }
 }
 
-const INTERNAL: [Role; 3] = [Role::Internal, Role::InternalOrRequested, Role::InternalOnDemand];
+const INTERNAL_BITS: u8 = Role::Internal.bit() | Role::InternalOrRequested.bit() | Role::InternalOnDemand.bit();

@@ -2,11 +2,11 @@
 //!
 //! The code is dropped also after a failure, but only the first failure counts.
 
-use super::candidates::{Candidates, Doubts};
+use super::candidates::{Candidate, Candidates, Doubts};
 use super::chooser::{self, Chooser};
 use super::conditions::SHORT_WAIT;
 use super::context::{Context, Invariants};
-use super::graph::RunGraph;
+use super::graph::{ActionId, RunGraph, StateId};
 use super::inbox::{Backtraces, Inbox, Report};
 use super::job::{Finished, Job, Mode, Monitor};
 use super::journal::Entry;
@@ -21,7 +21,6 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 /// Performs a run, which ends early once it is cancelled. It calls `last_words` if the code is about to end the test.
 ///
@@ -57,7 +56,9 @@ struct Run<'a> {
 impl<'a> Run<'a> {
     fn new(context: &'a Context, job: &'a Job, monitor: &'a Monitor, inbox: &'a Arc<Inbox>) -> Self {
         let is_generated = job.plan.is_generated();
-        *monitor.record() = Record { initial: job.initial, pace: job.pace, is_generated, ..Record::default() };
+        let mut record = Record { initial: job.initial, pace: job.pace, is_generated, ..Record::default() };
+        record.reserve(job.plan.expected_steps());
+        *monitor.record() = record;
 
         let (graph, initial) = context.graph_for(job);
         let mut stepper = Stepper::new(context, monitor, inbox, graph, Candidates::new([initial]));
@@ -115,7 +116,7 @@ impl<'a> Run<'a> {
         }
         // A thread may do its last work once its channel is closed. Its panic is judged at the end of the run.
         if monitor.record().cause.is_none() {
-            let tick = || _ = monitor.calls.fetch_add(1, Ordering::Relaxed);
+            let tick = || monitor.calls.increment();
             let _ = self.await_threads(&|| {
                 tick();
                 Ok(())
@@ -137,27 +138,44 @@ impl<'a> Run<'a> {
     }
 
     async fn take_steps(&mut self, code: &mut dyn Any, is_cancelled: &dyn Fn() -> bool) -> Result<(), Cause> {
-        let Stepper { context, monitor, .. } = self.stepper;
-        let stepper = &mut self.stepper;
+        let context = self.stepper.context;
         let mut chooser = Chooser::new(&self.job.plan, self.job.seed);
-        let checks_invariants = context.properties.checked == Invariants::InAllRuns || self.job.plan.is_generated();
-        let initial = stepper.candidates.all[0].state;
-        stepper.judge_panics()?;
+        let checks_invariants = !context.properties.invariants.is_empty()
+            && (context.properties.checked == Invariants::InAllRuns || self.job.plan.is_generated());
+        let initial = self.stepper.candidates.all[0].state;
+        self.stepper.judge_panics()?;
         loop {
-            stepper.agree(code).await?;
-            self.has_left_initial |= stepper.candidates.all.iter().all(|candidate| candidate.state != initial);
+            self.stepper.agree(code).await?;
+            self.note_departure(initial, |candidate| candidate.state);
             if checks_invariants {
-                check_invariants(stepper)?;
+                check_invariants(&mut self.stepper)?;
             }
 
-            let retrace = || chooser::retrace(&context.graph, &monitor.record());
-            let (visit, chosen) = chooser.next(&mut stepper.graph, &mut stepper.candidates, is_cancelled(), &retrace);
-            monitor.record().visits.push(visit);
+            let Some(request) = self.next_request(&mut chooser, is_cancelled())? else { return Ok(()) };
+            self.stepper.perform(code, request).await?;
+            self.note_departure(initial, |candidate| candidate.before);
+        }
+    }
 
-            let Some(request) = chosen else { return Ok(()) };
-            stepper.request(request)?;
-            stepper.perform(code, request).await?;
-            self.has_left_initial |= stepper.candidates.all.iter().all(|candidate| candidate.before != initial);
+    /// Records the current position, and then the next request unless the run ends.
+    fn next_request(&mut self, chooser: &mut Chooser<'_>, is_cancelled: bool) -> Result<Option<ActionId>, Cause> {
+        let Stepper { context, monitor, .. } = self.stepper;
+        let stepper = &mut self.stepper;
+        let retrace = || chooser::retrace(&context.graph, &monitor.record());
+        let (visit, request) = chooser.next(&mut stepper.graph, &mut stepper.candidates, is_cancelled, &retrace);
+
+        let mut record = monitor.record();
+        record.visits.push(visit);
+        if let Some(request) = request {
+            stepper.request(request, &mut record)?;
+        }
+        Ok(request)
+    }
+
+    /// Notes whether this state of each candidate differs from the initial one.
+    fn note_departure(&mut self, initial: StateId, state: fn(&Candidate) -> StateId) {
+        if !self.has_left_initial {
+            self.has_left_initial = self.stepper.candidates.all.iter().all(|candidate| state(candidate) != initial);
         }
     }
 
@@ -185,11 +203,14 @@ impl<'a> Run<'a> {
     fn finish(self) -> Finished {
         let Stepper { context, monitor, graph, candidates, findings, .. } = self.stepper;
         let mut record = std::mem::take(&mut *monitor.record());
-        let mut taken = Vec::new();
+        let mut taken = Vec::with_capacity(if record.is_generated { 0 } else { record.requests.len() });
         let mut moves = vec![Moves::default(); graph.kinds.len()];
-        // A step has passed if a visit follows it.
-        for passed in record.moves_back_from(record.tip).filter(|taken| taken.step < record.visits.len()) {
-            let Some(edge) = passed.edge.map(|id| &graph.edges[id as usize]) else { continue };
+        for passed in record.moves_back_from(record.tip) {
+            // A step has passed if a visit follows it.
+            let edge = match passed.edge {
+                Some(id) if passed.step < record.visits.len() => &graph.edges[id as usize],
+                _ => continue,
+            };
             Moves::count(&mut moves, &graph, &record, passed, edge);
             if !record.is_generated && graph.is_transition(edge) {
                 taken.push(graph.edge_key(edge));
@@ -202,6 +223,8 @@ impl<'a> Run<'a> {
         let is_off_tour = is_hurried || record.is_generated;
         if record.cause.is_none() && self.job.mode != Mode::Detailed && context.options.tactics.kept == Kept::Visits {
             let Record { initial, pace, is_generated, visits, .. } = record;
+            // No later run is planned from generated actions.
+            let visits = if is_generated { Vec::new() } else { visits };
             record = Record { initial, pace, is_generated, visits, ..Record::default() };
         }
         let own_kinds = match graph {

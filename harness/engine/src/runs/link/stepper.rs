@@ -5,7 +5,7 @@
 //!   one, so a report always has a behaviour of the model.
 
 use super::candidates::Candidates;
-use super::code::Pending;
+use super::code::{Pending, Reply};
 use super::context::Context;
 use super::exact::ExactStates;
 use super::filter::{Filter, Findings};
@@ -14,11 +14,10 @@ use super::inbox::Inbox;
 use super::job::Monitor;
 use super::journal::Entry;
 use super::panics;
-use super::record::{Call, Cause, Manner, Pace};
+use super::record::{Call, Cause, Manner, Pace, Record};
 use fastrand::Rng;
 use proofmark_check::AnyState;
 use std::any::Any;
-use std::sync::atomic::Ordering;
 use std::task::Poll;
 
 /// One instance of the code, and the states of the model that explain it.
@@ -49,7 +48,7 @@ impl<'a> Stepper<'a> {
     /// Awaits `create` or `reopen`.
     pub(super) async fn open(&self, opening: Pending<'_, Box<dyn Any>>) -> Result<Box<dyn Any>, Cause> {
         self.begin_stage(Call::Create)?;
-        panics::call(self.inbox, opening).await.map_err(|cause| self.inbox.take_caught().unwrap_or(cause))
+        panics::complete(self.inbox, opening).await.map_err(|cause| self.inbox.take_caught().unwrap_or(cause))
     }
 
     pub(super) async fn drop_code(&self, code: Box<dyn Any>) -> Result<(), Cause> {
@@ -61,24 +60,24 @@ impl<'a> Stepper<'a> {
             drop(code);
             Ok(())
         });
-        panics::call(self.inbox, dropping).await
+        panics::complete(self.inbox, dropping).await
     }
 
-    /// Extends the candidates by the transitions that may answer a request.
-    pub(super) fn request(&mut self, request: ActionId) -> Result<(), Cause> {
-        let mut record = self.monitor.record();
+    /// Extends the candidates by the transitions that may answer a request, and notes that its call begins. `record` is
+    /// that of the monitor.
+    pub(super) fn request(&mut self, request: ActionId, record: &mut Record) -> Result<(), Cause> {
         record.requests.push(self.graph.action(request).clone());
-        self.candidates.request(&mut self.graph, request, &mut record)?;
-        self.exact.follow(&self.graph, &record);
-        Ok(())
+        self.candidates.request(&mut self.graph, request, record)?;
+        self.exact.follow(&self.graph, record);
+        self.note_call(Call::Perform, record)
     }
 
     /// Lets the code perform the last [`request`](Self::request).
     pub(super) async fn perform(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
-        self.monitor.steps.fetch_add(1, Ordering::Relaxed);
+        self.monitor.steps.increment();
 
         let perform = self.context.code.perform.as_ref().expect("the driver was validated");
-        self.begin_stage(Call::Perform)?;
+        self.context.machine.begin(Call::Perform, self.monitor);
         let graph = &*self.graph;
         let filter = Filter {
             graph,
@@ -88,16 +87,20 @@ impl<'a> Stepper<'a> {
             decoys: &[],
         };
         let action = graph.action(request);
-        let call = self.context.code.scheduling.observe(action, perform(code, action, filter));
-        let result = panics::call(self.inbox, call).await;
+        let result = match panics::call(self.inbox, || perform(code, action, filter)) {
+            Ok(Reply::Ready(result)) => result.map_err(Cause::Error),
+            Ok(Reply::Later(pending)) => {
+                panics::complete(self.inbox, self.context.code.scheduling.observe(action, pending)).await
+            }
+            Err(cause) => Err(cause),
+        };
         // Code may refuse by panicking, as `Vec::remove` does, if `perform` turns that into an error.
         if matches!(result, Err(Cause::Error(_)))
             && self.candidates.all.iter().any(|candidate| candidate.manner == Manner::Refused)
         {
             self.inbox.forgive_calls();
         }
-        self.judge_panics()?;
-        self.judge_comparisons()?;
+        self.judge_call()?;
 
         let refusals = &self.context.code.refusals;
         match result {
@@ -117,7 +120,10 @@ impl<'a> Stepper<'a> {
 
     /// Lets the code's tasks run, and then compares it with the model.
     pub(super) async fn agree(&mut self, code: &mut dyn Any) -> Result<(), Cause> {
-        self.add_internal_steps()?;
+        match self.candidates.only_state(&self.graph) {
+            Some(state) => self.graph.expand(state),
+            None => self.add_internal_steps()?,
+        }
         let closures = &self.context.code;
         if self.is_yielding() {
             self.run_background_tasks().await?;
@@ -139,9 +145,12 @@ impl<'a> Stepper<'a> {
                 findings: &mut self.findings,
                 decoys,
             };
-            let result = panics::call(self.inbox, agree(code, filter)).await;
-            self.judge_panics()?;
-            self.judge_comparisons()?;
+            let result = match panics::call(self.inbox, || agree(code, filter)) {
+                Ok(Reply::Ready(result)) => result.map_err(Cause::Error),
+                Ok(Reply::Later(pending)) => panics::complete(self.inbox, pending).await,
+                Err(cause) => Err(cause),
+            };
+            self.judge_call()?;
             result?;
         }
         Ok(())
@@ -191,7 +200,11 @@ impl<'a> Stepper<'a> {
         drawn.filter(|&state| graph.is_inside(state)).map(|state| graph.state(state)).collect()
     }
 
-    fn judge_comparisons(&mut self) -> Result<(), Cause> {
+    /// Fails if the call that has just ended has caught a panic, or has failed a comparison.
+    fn judge_call(&mut self) -> Result<(), Cause> {
+        if self.inbox.is_used() {
+            self.judge_panics()?;
+        }
         if let Some(observed) = &mut self.findings.observed {
             let mut record = self.monitor.record();
             for (name, value) in observed.drain(..) {
@@ -211,8 +224,12 @@ impl<'a> Stepper<'a> {
 
     /// Notes that a call begins, in case that it never returns. Fails if the call is known to end the process.
     pub(super) fn begin(&self, call: Call) -> Result<(), Cause> {
-        let mut record = self.monitor.record();
-        self.monitor.calls.fetch_add(1, Ordering::Relaxed);
+        self.note_call(call, &mut self.monitor.record())
+    }
+
+    /// Like [`Self::begin`], for a caller that has locked the record.
+    fn note_call(&self, call: Call, record: &mut Record) -> Result<(), Cause> {
+        self.monitor.calls.increment();
         if record.cause.is_none() {
             record.call = call;
             record.tip = self.candidates.all[0].tip;
@@ -224,7 +241,7 @@ impl<'a> Stepper<'a> {
         }
         Entry::Call(call).add_to(journal);
         match self.context.fatal_call.get() {
-            Some(known) if known.is_next(&record, call) => Err(Cause::Fatal(known.fatal.clone())),
+            Some(known) if known.is_next(record, call) => Err(Cause::Fatal(known.fatal.clone())),
             _ => Ok(()),
         }
     }

@@ -138,13 +138,14 @@ impl Transcript {
             let mut moves = Vec::new();
             let mut scenes = Vec::new();
             while let Some(next) = remaining.pop_if(|next| next.step == number) {
+                let action = record.action_of(next);
                 let before = state.clone();
                 if !matches!(next.manner, Manner::Refused | Manner::Ignored) {
-                    state = model.next_state(&state, next.action.clone()).expect("a model is deterministic");
+                    state = model.next_state(&state, action.clone()).expect("a model is deterministic");
                 }
-                scenes.push(model.scene(&before, &next.action, &state));
+                scenes.push(model.scene(&before, action, &state));
 
-                let mut words = model.action_in_words(&next.action);
+                let mut words = model.action_in_words(action);
                 match (next.manner, request) {
                     (Manner::Internal, _) => words += " (internal)",
                     (Manner::Refused, _) => words += " (forbidden)",
@@ -157,7 +158,7 @@ impl Transcript {
                 if next.manner != Manner::Internal && !results.is_empty() {
                     words = format!("{words}; the code returns {}", abridge(&results.join(", "), SHORT));
                 }
-                let kind = Some(kind_name(model, &next.action));
+                let kind = Some(kind_name(model, action));
                 moves.push(Step { action: Some(words), kind, state: value(&state) });
             }
 
@@ -291,7 +292,7 @@ fn compare(graph: &Graph, record: &Record, mismatch: &Mismatch, mut failure: Fai
         }
         let model = &graph.model;
         let moves = record.moves_back_from(tip).take_while(|taken| taken.step == record.requests.len());
-        let mut actions: Vec<_> = moves.map(|taken| model.action_in_words(&taken.action)).collect();
+        let mut actions: Vec<_> = moves.map(|taken| model.action_in_words(record.action_of(taken))).collect();
         actions.reverse();
         let state = model.value(&record.state_at(model, graph.state(record.initial), tip));
         failure.allowed.push(Allowed { actions, state, differences });

@@ -8,7 +8,6 @@ use super::{last_words, run, thread_tags};
 pub(super) use crate::runs::pool::Control;
 use crate::runs::pool::{self, Work};
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// Performs runs, as [`pool::perform`] does.
@@ -70,11 +69,11 @@ impl Work for Runs {
     }
 
     fn calls(monitor: &Monitor) -> u64 {
-        monitor.calls.load(Relaxed)
+        monitor.calls.get()
     }
 
     fn steps(monitor: &Monitor) -> u64 {
-        monitor.steps.load(Relaxed)
+        monitor.steps.get()
     }
 
     fn needs_new_threads(&self) -> bool {
@@ -101,7 +100,7 @@ impl Work for Runs {
         let current = monitor.record.try_lock().ok()?;
         // A failed run only waits for its drop or for a dead task, and shrinking repeats that many times.
         let limit = if current.ends_search() || inbox.has_failed() { short_timeout(timeout) } else { timeout };
-        if death.is_none() && (waited <= limit || monitor.calls.load(Relaxed) != call) {
+        if death.is_none() && (waited <= limit || monitor.calls.get() != call) {
             return None;
         }
 

@@ -48,7 +48,7 @@ fn is_early_work(link: &Link, failed: &Record, watch: &dyn Watch) -> bool {
     }
 
     let mut lenient = experiment(link);
-    lenient.roles.assigned.push((Role::InternalOrRequested, Arc::new(move |action| waiting.contains(action))));
+    lenient.roles.assign(Role::InternalOrRequested, Arc::new(move |action| waiting.contains(action)));
     let Ok(graph) = Graph::new(&lenient.model, &lenient.roles) else { return false };
     passes(&lenient.context(graph, Invariants::InGeneratedRuns), failed, Pace::Yielding, watch)
         && lenient.search_for_divergence(watch).is_ok_and(|outcome| outcome.divergence.is_none())
