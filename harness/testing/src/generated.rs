@@ -48,6 +48,7 @@ use proofmark_engine::internal::link::{Generator, Link, Source, Tree};
 use proofmark_vocabulary::Checkable;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
@@ -71,14 +72,14 @@ pub trait Generate<M: Checkable>: sealed::Sealed {
     #[must_use = "call `assert_ok`"]
     fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
     where
-        S: Strategy<Value = M::Action, Tree: 'static>;
+        S: Strategy<Value = M::Action, Tree: 'static> + 'static;
 }
 
 impl<M: Checkable, C> Generate<M> for Driver<M, C> {
     #[track_caller]
     fn generate<S>(self, strategy: impl Fn(&M::State) -> S + Send + Sync + 'static) -> Self
     where
-        S: Strategy<Value = M::Action, Tree: 'static>,
+        S: Strategy<Value = M::Action, Tree: 'static> + 'static,
     {
         Link::generate(self, Arc::new(Strategies::<M, _> { strategy, config: config(), model: PhantomData }))
     }
@@ -101,19 +102,51 @@ struct Strategies<M, F> {
 impl<M: Checkable, F, S> Generator for Strategies<M, F>
 where
     F: Fn(&M::State) -> S + Send + Sync,
-    S: Strategy<Value = M::Action, Tree: 'static>,
+    S: Strategy<Value = M::Action, Tree: 'static> + 'static,
 {
     fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>> {
         let tree = (self.strategy)(state_of::<M>(state)).new_tree(&mut runner(&self.config, seed)).ok()?;
         Some(Box::new(Erased::<M, _> { tree, model: PhantomData }))
     }
 
-    fn with_source(&self, state: &AnyState, work: &mut dyn FnMut(&Source<'_>)) {
-        let strategy = (self.strategy)(state_of::<M>(state));
-        work(&|seed| {
-            let tree = strategy.new_tree(&mut runner(&self.config, seed)).ok()?;
-            Some(erase_action::<M>(tree.current()))
-        });
+    fn source(&self) -> Box<dyn Source + '_> {
+        Box::new(Draws { strategies: self, strategy: None, runner: runner(&self.config, 0), action: None })
+    }
+}
+
+/// The draws of one walk. They share a runner, since a new one costs more than most draws.
+struct Draws<'a, M: Checkable, F, S> {
+    strategies: &'a Strategies<M, F>,
+    /// The strategy of the current state.
+    strategy: Option<S>,
+    runner: TestRunner,
+    action: Option<M::Action>,
+}
+
+impl<M: Checkable, F, S> Source for Draws<'_, M, F, S>
+where
+    F: Fn(&M::State) -> S,
+    S: Strategy<Value = M::Action>,
+{
+    fn set_state(&mut self, state: &AnyState) {
+        self.strategy = Some((self.strategies.strategy)(state_of::<M>(state)));
+    }
+
+    fn draw(&mut self, seed: u64) -> Option<&dyn Debug> {
+        let strategy = self.strategy.as_ref().expect("a state comes first");
+        *self.runner.rng() = rng(seed);
+        let action = if let Ok(tree) = strategy.new_tree(&mut self.runner) {
+            tree.current()
+        } else {
+            // The runner also counts the values that the filters of earlier draws have rejected.
+            self.runner = runner(&self.strategies.config, seed);
+            strategy.new_tree(&mut self.runner).ok()?.current()
+        };
+        Some(self.action.insert(action))
+    }
+
+    fn action(&self) -> AnyAction {
+        erase_action::<M>(self.action.clone().expect("a draw comes first"))
     }
 }
 
@@ -149,9 +182,13 @@ fn config() -> Config {
 }
 
 fn runner(config: &Config, seed: u64) -> TestRunner {
+    TestRunner::new_with_rng(config.clone(), rng(seed))
+}
+
+fn rng(seed: u64) -> TestRng {
     // Saved failures have these seeds, so the expansion must not change.
     let bytes = (u128::from(seed) + 1).wrapping_mul(0x2360_ed05_1fc6_5da4_4385_df64_9fcc_f645).to_le_bytes();
-    TestRunner::new_with_rng(config.clone(), TestRng::from_seed(RngAlgorithm::XorShift, &bytes))
+    TestRng::from_seed(RngAlgorithm::XorShift, &bytes)
 }
 
 /// Number of inner values that `prop_flat_map` tries for a simpler outer one.

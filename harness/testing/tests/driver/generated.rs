@@ -10,7 +10,7 @@ use proofmark_testing::{drive, drive_state_machine};
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::fs;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
 #[derive(Clone, Debug, PartialEq)]
 enum Action {
@@ -103,6 +103,19 @@ fn some_walks_fill_and_drain() {
         .walk_steps(12_000)
         .assert_ok();
     assert!(receiver.try_recv().is_ok());
+}
+
+/// The filters of a walk reject far more values in all than those of one draw may.
+#[test]
+fn a_strict_filter_does_not_end_a_walk() {
+    static LONGEST: AtomicUsize = AtomicUsize::new(0);
+    let measure = |items: &[u64], _: &Action| {
+        LONGEST.fetch_max(items.len(), Relaxed);
+        false
+    };
+    let rare = |_: &_| (0..100_u64).prop_filter("is rare", |&item| item == 7).prop_map(Action::Push);
+    listed(model(), measure).generate(rare).walk_steps(200).assert_ok();
+    assert_eq!(LONGEST.load(Relaxed), 32);
 }
 
 #[test]

@@ -108,6 +108,16 @@ impl Candidates {
         self.doubts.withheld.extend(withheld.map(|edge| edge.id));
     }
 
+    /// Returns whether [`Self::requests`] would list an action.
+    pub(super) fn allow(&mut self, graph: &RunGraph<'_>, action: ActionId) -> bool {
+        if let Some(state) = self.sole_state(graph) {
+            return graph.requests_of(state).contains(&action);
+        }
+        let mut requests = Vec::new();
+        self.requests(graph, &mut requests);
+        requests.contains(&action)
+    }
+
     /// Extends the behaviours up to the action that answers a request, which [`Self::requests`] has listed.
     pub(super) fn request(
         &mut self,

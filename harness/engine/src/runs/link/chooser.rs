@@ -3,16 +3,15 @@
 //! A lazy graph does not know its requests. There, a plan proposes actions until one turns out to be a request.
 
 use super::candidates::Candidates;
-use super::generator::{self, Wanted};
-use super::graph::{ActionId, Graph, Growth, Listings, RunGraph};
+use super::generator::{self, Generator, Origin, Wanted};
+use super::graph::{ActionId, Graph, Growth, Listings, RunGraph, StateId};
 use super::kinds::kind_name;
 use super::panics;
 use super::plan::{CHANGED_ARGUMENTS, Plan, Planner, Requests, is_same};
 use super::record::{Record, Visit};
-use super::swarm::Swarm;
+use super::swarm::{Drawn, Swarm};
 use fastrand::Rng;
 use proofmark_check::AnyAction;
-use std::sync::Arc;
 
 /// The progress of a run in its plan.
 pub(super) struct Chooser<'a> {
@@ -20,21 +19,37 @@ pub(super) struct Chooser<'a> {
     /// The choices among listed actions.
     planner: Planner<'a>,
     listings: Listings,
-    /// The choices among generated actions.
-    swarm: Swarm,
+    generator: Option<&'a dyn Generator>,
+    /// The choices among generated actions, if the plan draws new ones.
+    swarm: Option<Swarm<'a>>,
     rng: Rng,
     /// Number of the plan's generated actions that are used up.
     used: usize,
-    /// Scratch space for the requests of a position.
+    /// Scratch space for the states and the requests of a position.
+    states: Vec<StateId>,
     requests: Vec<ActionId>,
 }
 
 impl<'a> Chooser<'a> {
-    pub(super) fn new(plan: &'a Plan, seed: u64) -> Self {
+    pub(super) fn new(plan: &'a Plan, seed: u64, generator: Option<&'a dyn Generator>) -> Self {
         let mut rng = Rng::with_seed(seed);
-        let swarm = Swarm::new(rng.fork());
+        let swarm_rng = rng.fork();
+        let swarm = match (plan, generator) {
+            (Plan::Generate { .. }, Some(generator)) => Some(Swarm::new(generator.source(), swarm_rng)),
+            _ => None,
+        };
         let planner = Planner::new(plan, seed);
-        Self { plan, planner, listings: Listings::default(), swarm, rng, used: 0, requests: Vec::new() }
+        Self {
+            plan,
+            planner,
+            listings: Listings::default(),
+            generator,
+            swarm,
+            rng,
+            used: 0,
+            states: Vec::new(),
+            requests: Vec::new(),
+        }
     }
 
     /// Returns the current position, and the next request unless the run ends. `retrace` calls [`retrace`] for the run.
@@ -61,10 +76,16 @@ impl<'a> Chooser<'a> {
             return (visit, visit.chosen.map(|chosen| requests[chosen as usize]));
         }
 
+        self.states.clear();
+        for candidate in &candidates.all {
+            self.states.push(candidate.state);
+        }
         let request = if is_cancelled {
             None
+        } else if let Plan::Generate { length } = *self.plan {
+            if self.used < length { self.next_drawn(graph, candidates) } else { None }
         } else if self.plan.is_generated() {
-            self.next_generated(graph, candidates)
+            self.next_regenerated(graph, candidates)
         } else if graph.may_omit_variables() {
             self.next_listed(graph, candidates, &mut visit)
         } else {
@@ -85,23 +106,22 @@ impl<'a> Chooser<'a> {
         candidates: &mut Candidates,
         visit: &mut Visit,
     ) -> Option<ActionId> {
-        let states = candidates.states();
-        let listed = graph.list(&states, &mut self.listings);
+        let Self { planner, listings, states, requests: open, .. } = self;
+        graph.list(states, listings);
+        let listed = &listings.requestable;
         visit.requests = listed.len() as u32;
 
-        let Self { planner, listings, requests, .. } = self;
         let mut is_request = |graph: &mut RunGraph<'_>, action| {
-            graph.offer_listed(&states, listings, action);
-            candidates.requests(graph, requests);
-            requests.contains(&action)
+            graph.offer_listed(listings, action);
+            candidates.allow(graph, action)
         };
-        let mut open = listed.clone();
+        open.clone_from(listed);
         let request = loop {
-            let proposed = open[planner.next(graph, visit.key, visit.state, Requests::of(&open))? as usize];
+            let proposed = open[planner.next(graph, visit.key, visit.state, Requests::of(open))? as usize];
             if is_request(graph, proposed) {
                 break proposed;
             }
-            if let Some(other) = planner.retract(graph, &mut open).into_iter().find(|&other| is_request(graph, other)) {
+            if let Some(other) = planner.retract(graph, open).into_iter().find(|&other| is_request(graph, other)) {
                 planner.insert(other);
                 break other;
             }
@@ -110,33 +130,36 @@ impl<'a> Chooser<'a> {
         Some(request)
     }
 
-    fn next_generated(&mut self, graph: &mut RunGraph<'_>, candidates: &mut Candidates) -> Option<ActionId> {
-        let generator = &*Arc::clone(graph.roles.generator.as_ref()?);
-        let states = candidates.states();
+    /// Draws new actions until one can be requested.
+    fn next_drawn(&mut self, graph: &mut RunGraph<'_>, candidates: &mut Candidates) -> Option<ActionId> {
+        let swarm = self.swarm.as_mut()?;
+        self.used += 1;
+        swarm.begin_step(graph.state(self.states[0]));
+        for _ in 0..MAX_DRAWS {
+            let Some(Drawn { action, kind, seed }) = swarm.draw(&graph.model) else { continue };
+            let id = graph.offer_generated(&self.states, action, kind);
+            if candidates.allow(graph, id) {
+                graph.set_origin(id, Origin::of_seed(seed));
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// Generates the plan's next action again, or one like it.
+    fn next_regenerated(&mut self, graph: &mut RunGraph<'_>, candidates: &mut Candidates) -> Option<ActionId> {
+        let generator = self.generator?;
+        let Self { plan, rng, used, states, .. } = self;
         let state = &graph.state(states[0]).clone();
         let model = &graph.model.clone();
 
-        let Self { plan, swarm, rng, used, requests, .. } = self;
         let mut request = |action: AnyAction, kind: &str| {
-            let id = graph.offer_generated(&states, action, kind);
-            candidates.requests(graph, requests);
-            if requests.contains(&id) { Some(id) } else { None }
+            let id = graph.offer_generated(states, action, kind);
+            candidates.allow(graph, id).then_some(id)
         };
         let step = *used;
         *used += 1;
         match plan {
-            Plan::Generate { length } if step == *length => None,
-            Plan::Generate { .. } => {
-                swarm.begin_step();
-                let mut found = None;
-                generator.with_source(state, &mut |source| {
-                    found = (0..MAX_DRAWS).find_map(|_| {
-                        let (action, kind) = swarm.draw(source, model)?;
-                        request(action, kind)
-                    });
-                });
-                found
-            }
             Plan::Regenerate(script) => {
                 let (text, origin) = script.get(step)?;
                 let action = generator::find(generator, state, Wanted::Text(text), origin)?;
@@ -158,8 +181,8 @@ impl<'a> Chooser<'a> {
                 let drawn = (0..SIMILAR_DRAWS).filter_map(|_| generator::draw(generator, state, rng.u64(..)));
                 drawn.filter(|action| kind_name(model, action) == kind).find_map(|action| request(action, &kind))
             }),
-            Plan::Path(_) | Plan::Script(_) | Plan::Explore { .. } | Plan::Walk { .. } => {
-                unreachable!("the plan is generated")
+            Plan::Path(_) | Plan::Script(_) | Plan::Explore { .. } | Plan::Walk { .. } | Plan::Generate { .. } => {
+                unreachable!("the plan has generated actions")
             }
         }
     }

@@ -87,7 +87,9 @@ impl Context {
         }
         let is_lazy = is_unbounded || (self.has_lazy_walks() && !matches!(job.plan, Plan::Script(_)));
         let initial = vec![self.graph.state(job.initial).clone()];
-        (RunGraph::Own(Box::new(self.graph.starting_at(initial, Growth { is_lazy, is_unbounded }))), 0)
+        let mut graph = Box::new(self.graph.starting_at(initial, Growth { is_lazy, is_unbounded }));
+        graph.reserve(job.plan.expected_steps());
+        (RunGraph::Own(graph), 0)
     }
 
     pub(super) fn conditions(&self) -> MutexGuard<'_, Conditions> {

@@ -11,18 +11,28 @@ pub(super) use proofmark_check::counterexample_file::Origin;
 use fastrand::Rng;
 use proofmark_check::internal::{annotate, annotation, debug_line};
 use proofmark_check::{AnyAction, AnyState};
+use std::fmt::Debug;
 
 /// A source of actions, such as a strategy of proptest.
 pub trait Generator: Send + Sync {
     /// Draws an action for a state, or gives up. The same arguments give the same tree.
     fn draw(&self, state: &AnyState, seed: u64) -> Option<Box<dyn Tree>>;
 
-    /// Lends a source of the same actions. It is cheaper for several draws in one state, and cannot shrink them.
-    fn with_source(&self, state: &AnyState, work: &mut dyn FnMut(&Source<'_>));
+    /// Returns a source of the same actions. It is cheaper for the many draws of a walk, and cannot shrink them.
+    fn source(&self) -> Box<dyn Source + '_>;
 }
 
-/// Returns the action of a seed, or gives up.
-pub type Source<'a> = dyn Fn(u64) -> Option<AnyAction> + 'a;
+/// The draws of one walk. A state and a seed give the same action as in [`Generator::draw`].
+pub trait Source {
+    /// Sets the state of the next draws. It is called before the first.
+    fn set_state(&mut self, state: &AnyState);
+
+    /// Draws an action, or gives up. Most are rejected by their text, so it returns only that.
+    fn draw(&mut self, seed: u64) -> Option<&dyn Debug>;
+
+    /// Returns the action that the last draw has found.
+    fn action(&self) -> AnyAction;
+}
 
 /// An action and its simpler forms, like a `ValueTree` of proptest.
 pub trait Tree {

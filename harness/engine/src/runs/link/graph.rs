@@ -3,6 +3,8 @@
 //! All runs share the graph of a model that is small enough for a tour. Otherwise each run has a graph of its own, which
 //! grows along its path.
 
+mod chain;
+mod growing;
 mod index;
 mod of_run;
 
@@ -10,18 +12,17 @@ pub(super) use index::Index;
 pub(super) use of_run::{Growth, Listings, RunGraph};
 
 use super::determinism::Order;
-use super::kinds::{Kind, MAX_KINDS, kind_names};
+use super::kinds::Kind;
 use super::roles::{Roles, Usage};
+use chain::Chain;
 use foldhash::fast::FixedState;
-use of_run::Chain;
+use growing::Unhashed;
 use proofmark_check::distinct::Distinct;
 use proofmark_check::internal::MemoryLimit;
 use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyModel, AnyState, Phase, Progress, Watch, memory};
 use proofmark_vocabulary::Model;
 use std::collections::{HashMap, VecDeque};
-use std::fmt::{self, Debug};
-use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -84,11 +85,18 @@ pub(super) struct Edge {
     /// Whether the action may be requested, and stays within the boundary.
     pub(super) is_request: bool,
     is_change: bool,
+    /// Whether `to` is within the boundary.
+    stays_inside: bool,
 }
 
 impl Edge {
     pub(super) fn is_change(&self) -> bool {
         self.is_change
+    }
+
+    /// Returns whether the action is enabled, and stays within the boundary.
+    pub(super) fn is_transition(&self) -> bool {
+        matches!(self.status, Status::Enabled) && self.stays_inside
     }
 }
 
@@ -111,12 +119,6 @@ pub(super) struct ActionFacts {
     follower: ActionId,
     /// The last state that got an edge with this action.
     last_state: Option<StateId>,
-}
-
-impl ActionFacts {
-    fn kinds(&self) -> impl Iterator<Item = usize> {
-        std::iter::once(self.kind).chain(self.nested_kinds.iter().copied())
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -340,10 +342,6 @@ impl Graph {
         self.edges_of(state)[earlier..].iter().find(|edge| edge.action == action)
     }
 
-    pub(super) fn is_transition(&self, edge: &Edge) -> bool {
-        edge.status == Status::Enabled && self.is_inside(edge.to)
-    }
-
     pub(super) fn action(&self, action: ActionId) -> &AnyAction {
         &self.facts[action as usize].action
     }
@@ -363,7 +361,8 @@ impl Graph {
 
     /// Returns the indices of an action's outer and nested kinds.
     pub(super) fn kinds_of(&self, action: ActionId) -> impl Iterator<Item = usize> {
-        self.facts[action as usize].kinds()
+        let facts = self.facts(action);
+        std::iter::once(facts.kind).chain(facts.nested_kinds.iter().copied())
     }
 
     /// Returns the index of an action's outer kind.
@@ -382,147 +381,6 @@ impl Graph {
         actions.reverse();
         (state, actions)
     }
-
-    /// Computes the edges of a state, unless it has them.
-    fn expand(&mut self, from: StateId) -> Range<EdgeId> {
-        if let Some(edges) = &self.nodes[from as usize].edges {
-            return edges.clone();
-        }
-        if self.growth.is_lazy {
-            return self.expand_lazily(from);
-        }
-        let first = self.edges.len() as EdgeId;
-        let first_request = self.requests.len() as u32;
-        let state = self.state(from).clone();
-
-        let mut listed = Vec::new();
-        self.model.actions(&state, &mut listed);
-        self.order.apply(&mut listed);
-        let mut previous = None;
-        let mut ignored = Vec::new();
-        for action in listed {
-            let id = self.add_action(&action, &mut previous);
-            let to = self.model.next_state(&state, action).map(|next| self.add_state(next));
-            self.note_kinds(from, id, to);
-            if let Some(to) = to {
-                self.add_edge(from, id, to, Status::Enabled);
-            } else if self.usage(id).is_tried_if_ignored {
-                ignored.push(id);
-            }
-        }
-
-        let mut forbidden = self.roles.forbidden_in(&state);
-        self.order.apply(&mut forbidden);
-        for action in forbidden {
-            let id = self.add_action(&action, &mut previous);
-            self.add_edge(from, id, from, Status::Forbidden);
-        }
-        for id in ignored {
-            self.add_edge(from, id, from, Status::Ignored);
-        }
-        let edges = self.assign_edges(from, first, first_request);
-        self.nodes[from as usize].index = Index::of(self, from);
-        edges
-    }
-
-    /// Gives a state the edges and the requests from these on.
-    fn assign_edges(&mut self, from: StateId, first: EdgeId, first_request: u32) -> Range<EdgeId> {
-        let edges = first..self.edges.len() as EdgeId;
-        self.nodes[from as usize].edges = Some(edges.clone());
-        self.nodes[from as usize].requests = first_request..self.requests.len() as u32;
-        self.nodes[from as usize].index = None;
-        edges
-    }
-
-    /// Updates the kinds of an action that the model lists in a state.
-    fn note_kinds(&mut self, from: StateId, action: ActionId, to: Option<StateId>) {
-        let is_enabled = to.is_some_and(|to| self.is_inside(to));
-        let is_change = is_enabled && to.is_some_and(|to| self.differ(from, to));
-        let usage = self.usage(action);
-        for index in self.facts[action as usize].kinds() {
-            let kind = &mut self.kinds[index];
-            kind.is_required |= usage.is_requested && !usage.is_internal();
-            kind.is_enabled |= is_enabled;
-            kind.has_excluded |= usage.is_excluded();
-            kind.has_change |= is_change;
-            kind.has_internal_change |= is_change && usage.is_internal();
-        }
-    }
-
-    /// Returns the index of a kind, unless it is nested and there are too many.
-    fn add_kind(&mut self, name: &str, is_nested: bool) -> Option<usize> {
-        let known = self.kinds.iter().position(|kind| *kind.name == *name && kind.is_nested == is_nested);
-        if known.is_some() || (is_nested && self.kinds.len() >= MAX_KINDS) {
-            return known;
-        }
-        self.kinds.push(Kind { name: name.into(), is_nested, ..Kind::default() });
-        Some(self.kinds.len() - 1)
-    }
-
-    /// Adds an edge, unless the state has one for that action.
-    fn add_edge(&mut self, from: StateId, action: ActionId, to: StateId, status: Status) {
-        if self.facts[action as usize].last_state.replace(from) != Some(from) {
-            self.push_edge(from, action, to, status);
-        }
-    }
-
-    fn push_edge(&mut self, from: StateId, action: ActionId, to: StateId, status: Status) {
-        let is_inside = self.is_inside(to);
-        self.leaving += u64::from(!is_inside);
-        let is_request = is_inside && self.usage(action).is_requested;
-        if is_request {
-            self.requests.push(action);
-        }
-        let is_change = self.differ(from, to);
-        self.edges.push(Edge { id: self.edges.len() as EdgeId, from, action, to, status, is_request, is_change });
-    }
-
-    /// Returns whether two states are unequal. In a chain, equal states can have different IDs.
-    fn differ(&self, one: StateId, other: StateId) -> bool {
-        one != other && self.chain.as_ref().is_none_or(|chain| chain.differ(one, other))
-    }
-
-    fn add_state(&mut self, state: AnyState) -> StateId {
-        let id = match &mut self.chain {
-            Some(chain) => chain.push(state),
-            None => self.states.insert(state),
-        };
-        if id as usize == self.nodes.len() {
-            let is_inside = self.growth.is_unbounded || self.model.within_boundary(self.state(id));
-            let edges = if is_inside { None } else { Some(0..0) };
-            self.nodes.push(Node { edges, requests: 0..0, index: None, is_inside, parent: None });
-        }
-        id
-    }
-
-    /// Returns the ID of an action that is listed after `previous`, and stores it there.
-    fn add_action(&mut self, action: &AnyAction, previous: &mut Option<ActionId>) -> ActionId {
-        let guess = previous.map_or(0, |previous| self.facts[previous as usize].follower);
-        let is_right = !self.facts.is_empty() && self.action(guess) == action;
-        let id = if is_right { guess } else { self.actions.insert(Unhashed(action.clone())) };
-
-        if id as usize == self.facts.len() {
-            let (outer, nested) = kind_names(&self.model, action);
-            self.add_facts(action.clone(), &outer, &nested);
-            if self.growth.is_lazy {
-                self.facts[id as usize].key = of_run::text_key(action);
-            }
-        }
-        if let Some(previous) = previous.replace(id) {
-            self.facts[previous as usize].follower = id;
-        }
-        id
-    }
-
-    /// Gives an action the next ID. The other arguments name its kinds.
-    fn add_facts(&mut self, action: AnyAction, outer: &str, nested: &[String]) -> ActionId {
-        let id = self.facts.len() as ActionId;
-        let kind = self.add_kind(outer, false).expect("outer kinds have no limit");
-        let nested_kinds = nested.iter().filter_map(|name| self.add_kind(name, true)).collect();
-        let usage = self.roles.usage(&action);
-        self.facts.push(ActionFacts { action, key: 0, usage, kind, nested_kinds, follower: id, last_state: None });
-        id
-    }
 }
 
 /// Returns whether a graph with this many edges must stop growing. `at_start` is the memory of the process before it.
@@ -539,20 +397,6 @@ fn is_out_of_memory(edges: u64, at_start: u64, max_memory: &MemoryLimit) -> bool
     let is_large = edges >= REPORT_EDGES || resident.saturating_sub(at_start) > whole / 8;
     // The check of the model and the runs need the other half.
     is_large && resident > whole / 2
-}
-
-/// An action in a [`Distinct`]. Actions need not implement `Hash`, so they are found by their `Debug` text.
-#[derive(PartialEq)]
-struct Unhashed(AnyAction);
-
-impl Hash for Unhashed {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
-}
-
-impl Debug for Unhashed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
 }
 
 /// Length that a shorter text counts as, for the cost of computing its state.

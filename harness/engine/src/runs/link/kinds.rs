@@ -6,7 +6,7 @@
 use proofmark_check::internal::debug_tokens::{self, SingleQuotes, is_in_word};
 use proofmark_check::{AnyAction, AnyModel};
 use proofmark_vocabulary::Describe;
-use std::fmt::{self, Write as _};
+use std::fmt::{self, Debug, Write as _};
 use std::sync::Arc;
 
 /// A kind of action.
@@ -32,35 +32,73 @@ impl Kind {
     }
 }
 
-/// Returns the name of an action's outer kind.
-pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
-    let mut name = String::new();
-    read_kind_name(model, action, &mut name);
-    name
-}
+/// The names of the outer kinds that a walk has drawn, by number.
+#[derive(Default)]
+pub(super) struct KindNames(Vec<String>);
 
-/// Like [`kind_name`], but reuses the memory of an earlier name.
-pub(super) fn read_kind_name(model: &AnyModel, action: &AnyAction, name: &mut String) {
-    if model.action_kinds().is_empty() {
-        // Most texts start with the name, and the rest need not be written.
-        name.clear();
-        let _ = write!(FirstWord(name), "{action:?}");
-        if name.starts_with(char::is_alphabetic) && name != "Deliver" {
-            return;
-        }
+impl KindNames {
+    pub(super) fn get(&self, number: usize) -> &str {
+        &self.0[number]
     }
-    *name = kind_names(model, action).0;
+
+    /// Returns the number of a name, after adding it if it is new.
+    pub(super) fn insert(&mut self, name: String) -> usize {
+        self.0.iter().position(|known| *known == name).unwrap_or_else(|| {
+            self.0.push(name);
+            self.0.len() - 1
+        })
+    }
+
+    /// Returns the kind of an action whose text starts with a known name, without writing the rest of the text. The
+    /// model must not name its kinds itself.
+    pub(super) fn recognise(&self, action: &dyn Debug) -> Option<usize> {
+        let mut first_word = FirstWord { names: &self.0, found: None };
+        let _ = write!(first_word, "{action:?}");
+        // The kind of a delivery also depends on its message.
+        first_word.found.filter(|&number| !self.0[number].starts_with("Deliver"))
+    }
 }
 
-/// A text that ends its writer with an error after its first word.
-struct FirstWord<'a>(&'a mut String);
+/// A writer that looks for its first word among some names, and then fails, so that nothing more is written.
+struct FirstWord<'a> {
+    names: &'a [String],
+    /// The name with which the text starts.
+    found: Option<usize>,
+}
 
 impl fmt::Write for FirstWord<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let end = text.find(|c| !is_in_word(c));
-        self.0.push_str(&text[..end.unwrap_or(text.len())]);
-        if end.is_some() { Err(fmt::Error) } else { Ok(()) }
+        if self.found.is_some() {
+            if text.starts_with(is_in_word) {
+                self.found = None;
+            }
+            return if text.is_empty() { Ok(()) } else { Err(fmt::Error) };
+        }
+
+        for (number, name) in self.names.iter().enumerate() {
+            let Some(rest) = text.strip_prefix(name.as_str()) else { continue };
+            if rest.is_empty() {
+                // The word may go on in the next part of the text.
+                self.found = Some(number);
+                return Ok(());
+            }
+            if !rest.starts_with(is_in_word) {
+                self.found = Some(number);
+                break;
+            }
+        }
+        Err(fmt::Error)
     }
+}
+
+/// Returns the name of an action's outer kind.
+pub(super) fn kind_name(model: &AnyModel, action: &AnyAction) -> String {
+    if let Some(&kind) = model.action_kinds().get(model.action_kind(action)) {
+        return kind.to_owned();
+    }
+    let text = format!("{action:?}");
+    let (prefix, text) = split_delivery(&text);
+    [prefix, outer_name(text)].concat()
 }
 
 /// Returns the names of an action's outer kind and of its nested kinds.
@@ -72,16 +110,23 @@ pub(super) fn kind_names(model: &AnyModel, action: &AnyAction) -> (String, Vec<S
 }
 
 fn names_in(text: &str) -> (String, Vec<String>) {
-    // The delivery of a message to an actor has the message's name too.
-    let delivery = text.strip_prefix("Deliver { src: ").and_then(|rest| rest.split_once("msg: "));
-    let (prefix, text) = match delivery {
-        Some((_, message)) if first_name(message).is_some() => ("Deliver ", message),
-        _ => ("", text),
-    };
-
-    let outer = first_name(text).unwrap_or("action");
+    let (prefix, text) = split_delivery(text);
+    let outer = outer_name(text);
     let nested = paths(text).into_iter().filter(|path| path != outer);
     (format!("{prefix}{outer}"), nested.map(|path| format!("{prefix}{path}")).collect())
+}
+
+/// Returns the prefix of an action's kinds, and the text that has their names. The delivery of a message to an actor
+/// has the message's name too.
+fn split_delivery(text: &str) -> (&str, &str) {
+    match text.strip_prefix("Deliver { src: ").and_then(|rest| rest.split_once("msg: ")) {
+        Some((_, message)) if first_name(message).is_some() => ("Deliver ", message),
+        _ => ("", text),
+    }
+}
+
+fn outer_name(text: &str) -> &str {
+    first_name(text).unwrap_or("action")
 }
 
 fn first_name(text: &str) -> Option<&str> {
@@ -124,7 +169,28 @@ pub(super) const MAX_KINDS: usize = 256;
 
 #[cfg(test)]
 mod tests {
-    use super::names_in;
+    use super::{KindNames, names_in};
+    use std::fmt;
+
+    #[test]
+    fn only_a_whole_first_word_is_recognised() {
+        let mut names = KindNames::default();
+        for name in ["Push", "PushAll", "Deliver"] {
+            names.insert(name.to_owned());
+        }
+        for (parts, expected) in [
+            (&["Push"][..], Some("Push")),
+            (&["Push", "(", "1)"], Some("Push")),
+            (&["PushAll([])"], Some("PushAll")),
+            (&["Push", "", "ed"], None),
+            (&["Pushé"], None),
+            (&["(", "Push"], None),
+            (&["Deliver", " { "], None),
+        ] {
+            let text = fmt::from_fn(|f| parts.iter().try_for_each(|part| f.write_str(part)));
+            assert_eq!(names.recognise(&text).map(|number| names.get(number)), expected, "{parts:?}");
+        }
+    }
 
     #[test]
     fn variants_are_kinds_and_values_are_not() {

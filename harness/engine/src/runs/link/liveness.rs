@@ -87,7 +87,7 @@ fn goals(graph: &Graph, expected_failures: &[String], is_taken: &dyn Fn(&Edge) -
 fn incoming<'a>(graph: &'a Graph, is_taken: &dyn Fn(&Edge) -> bool) -> Vec<Vec<&'a Edge>> {
     let mut incoming = vec![Vec::new(); graph.states().len()];
     for edge in &graph.edges {
-        if graph.is_transition(edge) && (is_taken(edge) || !graph.usage(edge.action).is_excluded()) {
+        if edge.is_transition() && (is_taken(edge) || !graph.usage(edge.action).is_excluded()) {
             incoming[edge.to as usize].push(edge);
         }
     }

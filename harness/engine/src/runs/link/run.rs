@@ -139,7 +139,7 @@ impl<'a> Run<'a> {
 
     async fn take_steps(&mut self, code: &mut dyn Any, is_cancelled: &dyn Fn() -> bool) -> Result<(), Cause> {
         let context = self.stepper.context;
-        let mut chooser = Chooser::new(&self.job.plan, self.job.seed);
+        let mut chooser = Chooser::new(&self.job.plan, self.job.seed, context.graph.roles.generator.as_deref());
         let checks_invariants = !context.properties.invariants.is_empty()
             && (context.properties.checked == Invariants::InAllRuns || self.job.plan.is_generated());
         let initial = self.stepper.candidates.all[0].state;
@@ -212,7 +212,7 @@ impl<'a> Run<'a> {
                 _ => continue,
             };
             Moves::count(&mut moves, &graph, &record, passed, edge);
-            if !record.is_generated && graph.is_transition(edge) {
+            if !record.is_generated && edge.is_transition() {
                 taken.push(graph.edge_key(edge));
             }
         }

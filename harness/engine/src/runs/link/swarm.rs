@@ -3,30 +3,40 @@
 //! With a fixed mix, a structure stays near one size. So each phase rejects most draws of some kinds (Groce et al.,
 //! *Swarm Testing*, 2012): one phase fills the structure, and the next may drain it.
 
-use super::generator::{self, Origin, Source};
-use super::kinds::read_kind_name;
+use super::generator::Source;
+use super::kinds::{KindNames, kind_name};
 use fastrand::Rng;
-use proofmark_check::{AnyAction, AnyModel};
+use proofmark_check::{AnyAction, AnyModel, AnyState};
+use proofmark_vocabulary::Describe;
 
-/// The preferences of one walk.
-pub(super) struct Swarm {
+/// The draws of one walk, and its preferences.
+pub(super) struct Swarm<'a> {
+    source: Box<dyn Source + 'a>,
     rng: Rng,
     mix: Mix,
     /// Number of steps until the next phase.
     steps_left: usize,
-    /// The kinds that the phase has met.
-    kinds: Vec<Preference>,
+    kinds: KindNames,
+    /// A random number from 0 to 1 for each kind that the phase has met, and the highest of them.
+    likings: Vec<Option<f32>>,
+    highest_liking: f32,
     /// The liking below which the phase avoids a kind.
     threshold: f32,
-    /// The kind of the last draw.
-    kind: String,
     /// Number of draws that the current step has rejected.
     rejected: usize,
     /// The seeds of the walk's actions, if it tends to repeat them. A wide strategy rarely draws a value twice.
     seeds: Option<Vec<u64>>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// An action that the phase has not rejected.
+pub(super) struct Drawn<'a> {
+    pub(super) action: AnyAction,
+    /// The name of its kind.
+    pub(super) kind: &'a str,
+    pub(super) seed: u64,
+}
+
+#[derive(Clone, Copy)]
 enum Mix {
     /// The strategy's own.
     Unchanged,
@@ -35,39 +45,47 @@ enum Mix {
     Phases,
 }
 
-struct Preference {
-    kind: String,
-    /// A random number from 0 to 1.
-    liking: f32,
-}
-
-impl Swarm {
-    pub(super) fn new(mut rng: Rng) -> Self {
+impl<'a> Swarm<'a> {
+    pub(super) fn new(source: Box<dyn Source + 'a>, mut rng: Rng) -> Self {
         let mix = match rng.u32(..8) {
             0 => Mix::Unchanged,
             1 => Mix::Steady,
             _ => Mix::Phases,
         };
         let seeds = if rng.f32() < REPEATING_WALKS { Some(Vec::new()) } else { None };
-        Self { rng, mix, steps_left: 0, kinds: Vec::new(), threshold: 0.0, kind: String::new(), rejected: 0, seeds }
+        Self {
+            source,
+            rng,
+            mix,
+            steps_left: 0,
+            kinds: KindNames::default(),
+            likings: Vec::new(),
+            highest_liking: 0.0,
+            threshold: 0.0,
+            rejected: 0,
+            seeds,
+        }
     }
 
-    /// Notes that a step begins, and with it perhaps a phase.
-    pub(super) fn begin_step(&mut self) {
+    /// Notes that a step begins in a state, and with it perhaps a phase.
+    pub(super) fn begin_step(&mut self, state: &AnyState) {
+        self.source.set_state(state);
         self.rejected = 0;
         if self.steps_left == 0 {
-            self.kinds.clear();
+            self.likings.clear();
+            self.highest_liking = 0.0;
             self.threshold = THRESHOLDS[self.rng.usize(..THRESHOLDS.len())];
             // Phases of twice the length are half as frequent.
             self.steps_left = MIN_PHASE << self.rng.u32(..).trailing_zeros().min(MAX_DOUBLINGS);
         }
-        if self.mix == Mix::Phases {
+        if matches!(self.mix, Mix::Phases) {
             self.steps_left -= 1;
         }
     }
 
-    /// Returns an action with the name of its kind, unless the strategy gives up.
-    pub(super) fn draw(&mut self, source: &Source<'_>, model: &AnyModel) -> Option<(AnyAction, &str)> {
+    /// Returns an action, unless the strategy gives up.
+    pub(super) fn draw(&mut self, model: &AnyModel) -> Option<Drawn<'_>> {
+        let has_kinds_in_text = model.action_kinds().is_empty();
         loop {
             let seed = match &self.seeds {
                 Some(seeds) if !seeds.is_empty() && self.rng.f32() < REPEATED_DRAWS => {
@@ -75,12 +93,14 @@ impl Swarm {
                 }
                 _ => self.rng.u64(..),
             };
-            let action = source(seed)?;
-            read_kind_name(model, &action, &mut self.kind);
+            let text = self.source.draw(seed)?;
+            let known = if has_kinds_in_text { self.kinds.recognise(text) } else { None };
+            let kind = known.unwrap_or_else(|| self.kinds.insert(kind_name(model, &self.source.action())));
+
             // The state may allow only the avoided kinds.
-            if self.mix != Mix::Unchanged
+            if !matches!(self.mix, Mix::Unchanged)
                 && self.rejected < MAX_REJECTED
-                && self.is_avoided()
+                && self.is_avoided(kind)
                 && self.rng.f32() >= KEPT_DRAWS
             {
                 self.rejected += 1;
@@ -90,18 +110,21 @@ impl Swarm {
             if let Some(seeds) = &mut self.seeds {
                 seeds.push(seed);
             }
-            return Some((generator::with_origin(action, Origin::of_seed(seed)), &self.kind));
+            return Some(Drawn { action: self.source.action(), kind: self.kinds.get(kind), seed });
         }
     }
 
-    /// Returns whether the phase avoids the kind of the last draw. It never avoids its favourite, so one is left.
-    fn is_avoided(&mut self) -> bool {
-        let known = self.kinds.iter().find(|known| known.kind == self.kind).map(|known| known.liking);
-        let liking = known.unwrap_or_else(|| self.rng.f32());
-        if known.is_none() {
-            self.kinds.push(Preference { kind: self.kind.clone(), liking });
+    /// Returns whether the phase avoids a kind. It never avoids its favourite, so one is left.
+    fn is_avoided(&mut self, kind: usize) -> bool {
+        if self.likings.len() <= kind {
+            self.likings.resize(kind + 1, None);
         }
-        liking < self.threshold && self.kinds.iter().any(|other| other.liking > liking)
+        let liking = *self.likings[kind].get_or_insert_with(|| {
+            let liking = self.rng.f32();
+            self.highest_liking = self.highest_liking.max(liking);
+            liking
+        });
+        liking < self.threshold && liking < self.highest_liking
     }
 }
 

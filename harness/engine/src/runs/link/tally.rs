@@ -141,7 +141,7 @@ impl<'a> Tally<'a> {
         coverage.generated = self.generated;
         coverage.taken = self.taken_keys.len() as u64;
         let mut known = 0;
-        for edge in graph.edges.iter().filter(|edge| graph.is_transition(edge)) {
+        for edge in graph.edges.iter().filter(|edge| edge.is_transition()) {
             known += 1;
             if self.edges[edge.id as usize].is_taken {
                 coverage.taken += 1;
@@ -216,7 +216,7 @@ impl<'a> Tally<'a> {
         let graph = self.graph;
         let mut names: HashSet<&str, FixedState> = HashSet::default();
         for (edge, used) in graph.edges.iter().zip(&self.edges) {
-            if graph.is_transition(edge) && !used.is_taken && !graph.usage(edge.action).is_excluded() {
+            if edge.is_transition() && !used.is_taken && !graph.usage(edge.action).is_excluded() {
                 names.insert(&graph.kinds[graph.kind(edge.action)].name);
             }
         }

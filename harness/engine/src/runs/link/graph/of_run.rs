@@ -5,13 +5,14 @@
 
 use super::{ActionId, Edge, EdgeId, Graph, StateId, Status, Unhashed};
 use crate::runs::link::candidates::MAX_CANDIDATES;
+use crate::runs::link::generator::{self, Origin};
 use crate::runs::link::panics;
 use crate::runs::link::roles::Role;
 use foldhash::quality::FixedState;
-use proofmark_check::distinct::same;
 use proofmark_check::{AnyAction, AnyState};
 use proofmark_vocabulary::Model;
-use std::collections::{HashMap, HashSet};
+use std::borrow::Cow;
+use std::collections::HashSet;
 use std::hash::BuildHasher;
 use std::ops::{Deref, Range};
 
@@ -29,24 +30,25 @@ pub(in crate::runs::link) struct Growth {
     pub(in crate::runs::link) is_unbounded: bool,
 }
 
-/// The states of a lazy graph whose requests alone decide the state. No state is looked up, so each gets a new ID, and
-/// only the latest are kept.
-#[derive(Default)]
-pub(super) struct Chain {
-    /// The fingerprint of each state.
-    keys: Vec<u64>,
-    kept: Vec<(StateId, AnyState)>,
-}
-
-/// The actions that the model lists in the states of a position, and those that the driver tries there.
+/// The actions that the model lists in the states of a position, and those that the driver tries there. Each step of a
+/// run fills it again.
 #[derive(Default)]
 pub(in crate::runs::link) struct Listings {
-    of_states: HashMap<StateId, Listing, FixedState>,
+    /// The actions that may turn out to be requests, each once.
+    pub(in crate::runs::link) requestable: Vec<ActionId>,
+    of_states: Vec<Listing>,
+    /// The actions of all those states.
+    actions: Vec<ActionId>,
+    /// Number of times that this was filled, and its value when each action was last met.
+    fillings: u64,
+    last_met: Vec<u64>,
 }
 
+/// The parts of [`Listings::actions`] that belong to one state.
 struct Listing {
-    listed: Vec<ActionId>,
-    forbidden: Vec<ActionId>,
+    state: StateId,
+    listed: Range<usize>,
+    forbidden: Range<usize>,
 }
 
 impl Growth {
@@ -65,32 +67,38 @@ impl RunGraph<'_> {
         self.growth.is_lazy
     }
 
-    /// Lists the actions in these states, and returns those that may turn out to be requests.
-    pub(in crate::runs::link) fn list(&mut self, states: &[StateId], listings: &mut Listings) -> Vec<ActionId> {
+    /// Lists the actions in these states.
+    pub(in crate::runs::link) fn list(&mut self, states: &[StateId], listings: &mut Listings) {
         let graph = self.own();
-        let mut actions = Vec::new();
-        listings.of_states.clear();
-        for state in graph.with_internal_steps(states) {
-            let listing = Listing { listed: graph.listed(state), forbidden: graph.forbidden(state) };
-            actions.extend(listing.listed.iter().chain(&listing.forbidden));
-            listings.of_states.insert(state, listing);
+        let Listings { requestable, of_states, actions, fillings, last_met } = listings;
+        of_states.clear();
+        actions.clear();
+        for &state in &*graph.with_internal_steps(states) {
+            let listed = graph.add_actions(graph.listed_in(state), actions);
+            let forbidden = graph.add_actions(graph.roles.forbidden_in(graph.state(state)), actions);
+            of_states.push(Listing { state, listed, forbidden });
         }
-        actions.retain(|&action| graph.usage(action).is_requested);
 
-        let mut is_seen = vec![false; graph.facts.len()];
-        actions.retain(|&action| !std::mem::replace(&mut is_seen[action as usize], true));
-        actions
+        *fillings += 1;
+        last_met.resize(graph.facts.len(), 0);
+        requestable.clear();
+        for &action in &*actions {
+            let is_new = std::mem::replace(&mut last_met[action as usize], *fillings) != *fillings;
+            if is_new && graph.usage(action).is_requested {
+                requestable.push(action);
+            }
+        }
     }
 
-    /// Offers one of the actions that [`Self::list`] has returned.
-    pub(in crate::runs::link) fn offer_listed(&mut self, states: &[StateId], listings: &Listings, action: ActionId) {
+    /// Offers one of the actions that [`Self::list`] has found.
+    pub(in crate::runs::link) fn offer_listed(&mut self, listings: &Listings, action: ActionId) {
         let graph = self.own();
-        for state in graph.with_internal_steps(states) {
-            let Some(Listing { listed, forbidden }) = listings.of_states.get(&state) else { continue };
-            graph.offer(state, action, listed, &|graph| {
+        for listing in &listings.of_states {
+            let listed = &listings.actions[listing.listed.clone()];
+            graph.offer(listing.state, action, listed, &|graph| {
                 let is_listed = listed.contains(&action);
-                let next = if is_listed { graph.next_state(state, action) } else { None };
-                graph.answer(action, next, is_listed, &|| forbidden.contains(&action))
+                let next = if is_listed { graph.next_state(listing.state, action) } else { None };
+                graph.answer(action, next, is_listed, &|| listings.actions[listing.forbidden.clone()].contains(&action))
             });
         }
     }
@@ -104,7 +112,7 @@ impl RunGraph<'_> {
     ) -> ActionId {
         let graph = self.own();
         let id = graph.add_generated(action, kind);
-        for state in graph.with_internal_steps(states) {
+        for &state in &*graph.with_internal_steps(states) {
             let has_choices = graph.growth.is_lazy && !graph.roles.choices.is_empty();
             let listed = if has_choices { graph.listed(state) } else { Vec::new() };
             graph.offer(state, id, &listed, &|graph| {
@@ -121,6 +129,12 @@ impl RunGraph<'_> {
         id
     }
 
+    /// Adds its origin to a generated action that was offered without one.
+    pub(in crate::runs::link) fn set_origin(&mut self, action: ActionId, origin: Origin) {
+        let stored = &mut self.own().facts[action as usize].action;
+        *stored = generator::with_origin(stored.clone(), origin);
+    }
+
     /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is
     /// not searched for those, since that would cost more than to assume them.
     pub(in crate::runs::link) fn may_omit_variables(&self) -> bool {
@@ -133,7 +147,7 @@ impl RunGraph<'_> {
     /// Returns a fingerprint of a state that is the same in all runs.
     pub(in crate::runs::link) fn state_key(&self, state: StateId) -> u64 {
         match (self, &self.chain) {
-            (Self::Shared(_), _) => FixedState::default().hash_one(state),
+            (Self::Shared(_), _) => id_key(state),
             (Self::Own(_), Some(chain)) => chain.keys[state as usize],
             (Self::Own(graph), None) => FixedState::default().hash_one(graph.state(state)),
         }
@@ -176,6 +190,19 @@ enum Answer {
 }
 
 impl Graph {
+    /// Makes room for the steps of a run.
+    pub(in crate::runs::link) fn reserve(&mut self, steps: usize) {
+        self.nodes.reserve(steps);
+        self.edges.reserve(steps);
+        self.requests.reserve(steps);
+        if let Some(chain) = &mut self.chain {
+            chain.keys.reserve(steps);
+            if self.growth.is_unbounded {
+                self.facts.reserve(steps);
+            }
+        }
+    }
+
     /// Returns false if no step but a refused or an ignored request starts in a state.
     pub(in crate::runs::link) fn may_leave(&self, state: StateId) -> bool {
         let is_exit =
@@ -219,34 +246,47 @@ impl Graph {
     /// graph takes the edges of earlier offers away.
     fn offer(&mut self, from: StateId, action: ActionId, listed: &[ActionId], answer: &dyn Fn(&Self) -> Answer) {
         if let Some(chain) = &mut self.chain {
-            chain.kept.retain(|(id, _)| *id == from);
+            chain.move_to(from);
         }
-        let is_kept = |edge: &&Edge| !self.growth.is_lazy || self.usage(edge.action).is_internal();
-        let kept: Vec<_> = self.edges_of(from).iter().filter(is_kept).copied().collect();
-        let is_new = |action| kept.iter().all(|edge| edge.action != action);
 
         // The edges of a state are adjacent, and earlier moves refer to the old ones. So the kept ones are copied.
-        let first = self.edges.len() as EdgeId;
+        let first = self.edges.len();
         let first_request = self.requests.len() as u32;
-        for edge in &kept {
-            self.push_edge(from, edge.action, edge.to, edge.status);
+        if !self.growth.is_lazy || self.roles.has_internal_steps() {
+            self.copy_kept_edges(from);
         }
+        let end = self.edges.len();
+        let is_new =
+            |graph: &Self, action| first == end || graph.edges[first..end].iter().all(|edge| edge.action != action);
 
-        if is_new(action) {
+        if is_new(self, action) {
             match answer(self) {
                 Answer::Next(next) => self.add_transition(from, action, next),
-                Answer::Stays(status) => self.push_edge(from, action, from, status),
-                Answer::Disabled => self.note_kinds(from, action, None),
+                Answer::Stays(status) => self.push_edge(self.edge(from, action, from, status)),
+                Answer::Disabled => self.note_kinds(action, None),
             }
         }
         if !self.roles.choices.is_empty() {
             for &other in listed {
-                if other != action && is_new(other) && self.roles.may_choose(self.action(action), self.action(other)) {
+                if other != action
+                    && is_new(self, other)
+                    && self.roles.may_choose(self.action(action), self.action(other))
+                {
                     self.add_if_enabled(from, other);
                 }
             }
         }
-        self.assign_edges(from, first, first_request);
+        self.assign_edges(from, first as EdgeId, first_request);
+    }
+
+    /// Copies the edges of a state that outlast an offer.
+    fn copy_kept_edges(&mut self, from: StateId) {
+        for id in self.nodes[from as usize].edges.clone().unwrap_or_default() {
+            let edge = self.edges[id as usize];
+            if !self.growth.is_lazy || self.usage(edge.action).is_internal() {
+                self.push_edge(Edge { id: self.edges.len() as EdgeId, ..edge });
+            }
+        }
     }
 
     fn answer(
@@ -275,13 +315,20 @@ impl Graph {
     }
 
     fn add_transition(&mut self, from: StateId, action: ActionId, next: AnyState) {
-        let to = self.add_state(next);
-        self.note_kinds(from, action, Some(to));
-        self.push_edge(from, action, to, Status::Enabled);
+        let edge = self.transition(from, action, next);
+        self.push_edge(edge);
     }
 
     /// Returns those of these states, and of the ones that internal steps lead to, that are within the boundary.
-    fn with_internal_steps(&mut self, states: &[StateId]) -> Vec<StateId> {
+    fn with_internal_steps<'a>(&mut self, states: &'a [StateId]) -> Cow<'a, [StateId]> {
+        if let [only] = *states
+            && !self.roles.has_internal_steps()
+            && self.is_inside(only)
+        {
+            self.expand(only);
+            return Cow::Borrowed(states);
+        }
+
         let mut reached = states.to_vec();
         if self.roles.has_internal_steps() {
             let mut seen: HashSet<_, FixedState> = states.iter().copied().collect();
@@ -298,23 +345,31 @@ impl Graph {
         for &state in &reached {
             self.expand(state);
         }
-        reached
+        Cow::Owned(reached)
     }
 
+    /// Returns the IDs of the actions that the model lists in a state.
     fn listed(&mut self, state: StateId) -> Vec<ActionId> {
+        let mut ids = Vec::new();
+        self.add_actions(self.listed_in(state), &mut ids);
+        ids
+    }
+
+    fn listed_in(&self, state: StateId) -> Vec<AnyAction> {
         let mut listed = Vec::new();
         self.model.actions(self.state(state), &mut listed);
-        self.add_actions(listed)
+        listed
     }
 
-    fn forbidden(&mut self, state: StateId) -> Vec<ActionId> {
-        self.add_actions(self.roles.forbidden_in(self.state(state)))
-    }
-
-    fn add_actions(&mut self, mut actions: Vec<AnyAction>) -> Vec<ActionId> {
+    /// Appends the IDs of some actions to a list, and returns their places in it.
+    fn add_actions(&mut self, mut actions: Vec<AnyAction>, ids: &mut Vec<ActionId>) -> Range<usize> {
         self.order.apply(&mut actions);
+        let start = ids.len();
         let mut previous = None;
-        actions.iter().map(|action| self.add_action(action, &mut previous)).collect()
+        for action in &actions {
+            ids.push(self.add_action(action, &mut previous));
+        }
+        start..ids.len()
     }
 
     /// Returns the ID of a generated action. It replaces an equal one, since its origin belongs to the current state.
@@ -325,26 +380,20 @@ impl Graph {
                 facts.action = action;
                 return id;
             }
+        } else if self.edges.last().is_none_or(|edge| edge.action as usize + 1 < self.facts.len()) {
+            // The previous action was disabled, so nothing refers to its ID.
+            self.facts.pop();
         }
         self.add_facts(action, kind, &[])
     }
 }
 
-impl Chain {
-    pub(super) fn push(&mut self, state: AnyState) -> StateId {
-        let id = self.keys.len() as StateId;
-        self.keys.push(FixedState::default().hash_one(&state));
-        self.kept.push((id, state));
-        id
-    }
-
-    pub(super) fn state(&self, state: StateId) -> &AnyState {
-        &self.kept.iter().find(|(id, _)| *id == state).expect("a run asks only for the states of its last step").1
-    }
-
-    pub(super) fn differ(&self, one: StateId, other: StateId) -> bool {
-        self.keys[one as usize] != self.keys[other as usize] || !same(self.state(one), self.state(other))
-    }
+/// Returns a fingerprint of a state's ID. It is the output function of `SplitMix64`, so sums of them rarely collide.
+fn id_key(state: StateId) -> u64 {
+    let mut key = (u64::from(state) + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    key = (key ^ (key >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    key = (key ^ (key >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    key ^ (key >> 31)
 }
 
 /// Returns a fingerprint of an action's text.

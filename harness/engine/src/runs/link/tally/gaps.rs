@@ -75,7 +75,7 @@ fn few_transitions(tally: &Tally<'_>, coverage: &Coverage) -> Option<Gap> {
         return None;
     }
 
-    let known = tally.graph.edges.iter().filter(|edge| tally.graph.is_transition(edge)).count() as u64;
+    let known = tally.graph.edges.iter().filter(|edge| edge.is_transition()).count() as u64;
     if !is_small_share_of(known - coverage.excluded) {
         return None;
     }
@@ -241,8 +241,7 @@ fn standstill(tally: &Tally<'_>) -> Option<String> {
     }
 
     let graph = tally.graph;
-    let leaves =
-        |edge: &&Edge| edge.is_change() && graph.is_transition(edge) && !graph.usage(edge.action).is_excluded();
+    let leaves = |edge: &&Edge| edge.is_change() && edge.is_transition() && !graph.usage(edge.action).is_excluded();
     let edge = (0..graph.initial).flat_map(|state| graph.edges_of(state)).find(leaves)?;
     Some(format!(
         "the code never left its initial state\nMake it take an action such as {}, and compare the effect.",
