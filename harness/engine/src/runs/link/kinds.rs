@@ -41,9 +41,10 @@ impl KindNames {
         &self.0[number]
     }
 
-    /// Returns the number of a name, after adding it if it is new.
+    /// Returns the number of a name, after adding it if it is new. Names beyond [`MAX_KINDS`] share the last number.
     pub(super) fn insert(&mut self, name: String) -> usize {
         self.0.iter().position(|known| *known == name).unwrap_or_else(|| {
+            self.0.truncate(MAX_KINDS - 1);
             self.0.push(name);
             self.0.len() - 1
         })

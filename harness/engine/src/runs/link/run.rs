@@ -223,8 +223,6 @@ impl<'a> Run<'a> {
         let is_off_tour = is_hurried || record.is_generated;
         if record.cause.is_none() && self.job.mode != Mode::Detailed && context.options.tactics.kept == Kept::Visits {
             let Record { initial, pace, is_generated, visits, .. } = record;
-            // No later run is planned from generated actions.
-            let visits = if is_generated { Vec::new() } else { visits };
             record = Record { initial, pace, is_generated, visits, ..Record::default() };
         }
         let own_kinds = match graph {
