@@ -87,10 +87,12 @@ mod tests {
     }
 
     #[test]
-    fn the_guide_has_the_same_lines() {
-        let guide = include_str!("../../../docs/how-to/own-model.md").replace("\r\n", "\n");
-        let (_, block) = guide.split_once("[profile.test.package]").unwrap();
-        let (lines, _) = block.split_once("```").unwrap();
-        assert!(advice("election").contains(lines), "{lines}");
+    fn the_recommended_profile_has_the_same_lines() {
+        let page = include_str!("../../../docs/start/install.md");
+        let advice = advice("my-package");
+        let (_, profile) = advice.rsplit_once(":\n\n").unwrap();
+        for line in profile.lines() {
+            assert!(page.lines().any(|other| other == line), "docs/start/install.md lacks {line}");
+        }
     }
 }
