@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 /// A state of the search's own, or one that it shares with the table of an exact search, which then needs no copy.
 ///
-/// It implements no `Hash`, so that it cannot be mistaken for an `ErasedState`.
+/// This type implements no `Hash`, so that it cannot be mistaken for an `ErasedState`.
 #[derive(Clone)]
 pub(crate) enum Stored<S> {
     Own(S),
