@@ -1,6 +1,8 @@
 //! A model as the checker sees it: without its type, with selected properties, and with its actions in an order.
 
 mod actions;
+mod any_action;
+mod any_state;
 pub mod behaviour;
 mod erased;
 mod fairness;
@@ -11,8 +13,10 @@ mod state_list;
 mod stored;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
-pub use erased::{AnyAction, AnyModel, AnyState, action_of, annotate, annotation, erase_action, state_of, with_query};
-pub(crate) use erased::{ErasedState, are_alike, innermost};
+pub use any_action::{AnyAction, action_of, annotate, annotation, erase_action};
+pub use any_state::{AnyState, state_of};
+pub(crate) use any_state::{ErasedState, are_alike, innermost};
+pub use erased::{AnyModel, with_query};
 pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
 pub(crate) use properties::{Claims, Evidence, Findings, StateClaim, StepClaim};
 pub use properties::{DEADLOCK, twin, two_of_one_name};

@@ -1,6 +1,8 @@
 //! The actions of a state: the order in which the search takes them, and the successors that they lead to.
 
-use super::erased::{AnyAction, AnyModel, AnyState};
+use super::any_action::AnyAction;
+use super::any_state::AnyState;
+use super::erased::AnyModel;
 use crate::collections::compact;
 use crate::display::state_text;
 use foldhash::quality::FixedState;

@@ -1,20 +1,18 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
+use super::any_action::AnyAction;
+use super::any_state::AnyState;
 use super::query::Query;
-use super::state_list::StateList;
 use crate::collections::compact;
-use crate::display::state_text::digest;
 use crate::results::Compared;
 use proofmark_vocabulary::{
-    ActionFairness, ActionPredicate, AnyRefinement, Checkable, Clause, Describe, Divergence, Fairness, Formula,
-    Message, Model, Picture, RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
+    ActionFairness, ActionPredicate, AnyRefinement, Clause, Describe, Divergence, Fairness, Formula, Message, Model,
+    Picture, RunPredicate, Scene, StatePredicate, StepPredicate, Temporal, Value,
 };
 use stateright::Path;
 use std::any::Any;
 use std::collections::HashMap;
-use std::fmt::{self, Debug};
-use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
 /// A model with its type erased. It gives the same answers and the same fingerprints as the model itself.
@@ -28,14 +26,6 @@ pub struct AnyModel {
     /// The properties that judge counterexamples, once the first one is found.
     claims_by_name: Arc<OnceLock<HashMap<&'static str, Temporal<AnyModel>>>>,
 }
-
-/// A state of an [`AnyModel`].
-#[derive(Clone)]
-pub struct AnyState(Arc<dyn ErasedState>);
-
-/// An action of an [`AnyModel`].
-#[derive(Clone)]
-pub struct AnyAction(Arc<dyn ErasedAction>);
 
 impl AnyModel {
     /// Erases the type of a model.
@@ -90,57 +80,6 @@ impl AnyModel {
     }
 }
 
-impl AnyState {
-    /// Erases the type of a state.
-    pub(crate) fn new<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static>(state: S) -> Self {
-        Self(Arc::new(state))
-    }
-
-    /// Returns a copy of a state.
-    pub(crate) fn copy_of(state: &dyn ErasedState) -> Self {
-        innermost(state).copy()
-    }
-
-    /// Returns the same as [`Self::copy_of`], but shares the allocation.
-    pub(crate) fn sharing<S: ErasedState>(state: &Arc<S>) -> Self {
-        let mut shared = Self(Arc::<S>::clone(state));
-        while let Some(inner) = (shared.erased() as &dyn Any).downcast_ref::<Self>() {
-            shared = inner.clone();
-        }
-        shared
-    }
-
-    /// Returns the state without its type.
-    pub(crate) fn erased(&self) -> &dyn ErasedState {
-        &*self.0
-    }
-
-    /// Returns whether a state equals this one, which [`Self::copy_of`] made.
-    pub(crate) fn is(&self, state: &dyn ErasedState) -> bool {
-        let state = innermost(state);
-        state.equals(self) || are_alike(self.erased(), state)
-    }
-
-    /// Returns the state itself.
-    pub(crate) fn get<S: 'static>(&self) -> &S {
-        let state: &dyn Any = &*self.0;
-        state.downcast_ref().expect("a model is asked about its own states")
-    }
-}
-
-impl AnyAction {
-    fn new(action: impl ErasedAction) -> Self {
-        Self(Arc::new(action))
-    }
-
-    fn get<A: 'static>(&self) -> &A {
-        let action: &dyn Any = &*self.0;
-        action.downcast_ref().unwrap_or_else(|| {
-            action.downcast_ref::<Annotated>().expect("a model is asked about its own actions").action.get()
-        })
-    }
-}
-
 /// Returns the model with the requests of a test.
 pub fn with_query(model: &AnyModel, query: &Arc<Query>) -> AnyModel {
     let original = model.original.as_ref().map(|original| Arc::new(with_query(original, query)));
@@ -150,32 +89,6 @@ pub fn with_query(model: &AnyModel, query: &Arc<Query>) -> AnyModel {
         query: Some(Arc::clone(query)),
         claims_by_name: Arc::default(),
     }
-}
-
-/// Returns an action that carries a note. It equals the plain action, and has the same text.
-pub fn annotate(action: AnyAction, note: Box<dyn Any + Send + Sync>) -> AnyAction {
-    AnyAction::new(Annotated { action, note })
-}
-
-/// Returns the note of an action, if it has one.
-pub fn annotation(action: &AnyAction) -> Option<&(dyn Any + Send + Sync)> {
-    let action: &dyn Any = &*action.0;
-    Some(&*action.downcast_ref::<Annotated>()?.note)
-}
-
-/// Returns a state of the erased model `M` with its type.
-pub fn state_of<M: Checkable>(state: &AnyState) -> &M::State {
-    state.get()
-}
-
-/// Returns an action of the erased model `M` with its type.
-pub fn action_of<M: Checkable>(action: &AnyAction) -> &M::Action {
-    action.get()
-}
-
-/// Erases the type of an action of `M`.
-pub fn erase_action<M: Checkable>(action: M::Action) -> AnyAction {
-    AnyAction::new(action)
 }
 
 impl Model for AnyModel {
@@ -529,108 +442,5 @@ impl<D: Describe> AnyRefinement<AnyModel> for OfRefinement<D> {
 
     fn witnessed(&self) -> Vec<(&'static str, u64)> {
         self.0.witnessed()
-    }
-}
-
-/// A state of any model.
-pub(crate) trait ErasedState: Any + Debug + Send + Sync {
-    fn copy(&self) -> AnyState;
-    fn empty_list(&self) -> Box<dyn StateList>;
-    fn is_itself(&self) -> bool;
-    fn equals(&self, other: &AnyState) -> bool;
-    fn hash_into(&self, hasher: &mut dyn Hasher);
-}
-
-impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> ErasedState for S {
-    fn copy(&self) -> AnyState {
-        AnyState::new(self.clone())
-    }
-
-    fn empty_list(&self) -> Box<dyn StateList> {
-        Box::new(Vec::<S>::new())
-    }
-
-    #[expect(clippy::eq_op, reason = "a NaN is not equal to itself")]
-    fn is_itself(&self) -> bool {
-        self == self
-    }
-
-    fn equals(&self, other: &AnyState) -> bool {
-        self == other.get::<S>()
-    }
-
-    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
-        self.hash(&mut hasher);
-    }
-}
-
-/// Returns the state of the model itself, however often its type was erased.
-#[inline]
-pub(crate) fn innermost(mut state: &dyn ErasedState) -> &dyn ErasedState {
-    while let Some(outer) = (state as &dyn Any).downcast_ref::<AnyState>() {
-        state = outer.erased();
-    }
-    state
-}
-
-/// Returns whether two states are not equal to themselves, like those with a NaN, and have the same text.
-pub(crate) fn are_alike(one: &dyn ErasedState, other: &dyn ErasedState) -> bool {
-    !other.is_itself() && !one.is_itself() && digest(one) == digest(other)
-}
-
-trait ErasedAction: Any + Debug + Send + Sync {
-    fn equals(&self, other: &AnyAction) -> bool;
-}
-
-impl<A: PartialEq + Debug + Send + Sync + 'static> ErasedAction for A {
-    fn equals(&self, other: &AnyAction) -> bool {
-        self == other.get::<A>()
-    }
-}
-
-struct Annotated {
-    action: AnyAction,
-    note: Box<dyn Any + Send + Sync>,
-}
-
-impl ErasedAction for Annotated {
-    fn equals(&self, other: &AnyAction) -> bool {
-        self.action == *other
-    }
-}
-
-impl Debug for Annotated {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.action.fmt(f)
-    }
-}
-
-impl PartialEq for AnyState {
-    fn eq(&self, other: &Self) -> bool {
-        self.0.equals(other)
-    }
-}
-
-impl Hash for AnyState {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.0.hash_into(hasher);
-    }
-}
-
-impl Debug for AnyState {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl PartialEq for AnyAction {
-    fn eq(&self, other: &Self) -> bool {
-        self.0.equals(other)
-    }
-}
-
-impl Debug for AnyAction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
     }
 }

@@ -1,6 +1,7 @@
 //! The requests of a test that go beyond the model's own properties, and the paths that its search has found.
 
-use super::erased::{AnyAction, AnyState};
+use super::any_action::AnyAction;
+use super::any_state::AnyState;
 use crate::results::Counterexample;
 use proofmark_base::lock;
 use proofmark_vocabulary::{Describe, Formula, Temporal};

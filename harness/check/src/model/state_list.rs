@@ -1,6 +1,6 @@
 //! The lists in which an exact search keeps its states.
 
-use super::erased::{AnyState, ErasedState};
+use super::any_state::{AnyState, ErasedState};
 use std::any::Any;
 
 /// A vector of the states of one model, with their type erased.
