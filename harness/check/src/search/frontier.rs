@@ -151,7 +151,10 @@ impl<S: Clone + PartialEq + Hash + Debug + Send + Sync + 'static> States for Vec
     }
 
     fn bytes_of_last(&self) -> usize {
-        self.last().filter(|_| std::mem::needs_drop::<S>()).map_or(size_of::<S>(), |state| estimate_bytes(state.get()))
+        match self.last() {
+            Some(state) if std::mem::needs_drop::<S>() => estimate_bytes(state.get()),
+            _ => size_of::<S>(),
+        }
     }
 
     fn push_copy(&mut self, state: &AnyState) {

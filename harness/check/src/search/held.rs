@@ -2,6 +2,8 @@
 //!
 //! Those of one state are looked up together, so that their cache misses overlap. The states themselves are in a vector
 //! of the model's type, in the same order.
+//!
+//! The loops for each successor count an index. A user's test is unoptimised, and would call an iterator for each turn.
 
 use super::ids::Ids;
 use super::visited::{Batch, Origin, PARTITIONS, Partition, SharedPartition, owner};

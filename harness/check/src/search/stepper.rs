@@ -1,6 +1,7 @@
 //! The inner loops of the searches: they judge states, and generate their successors.
 //!
-//! This is compiled for each model, so everything that does not need the model's type is elsewhere.
+//! This is compiled for each model, so everything that does not need the model's type is elsewhere. A user's
+//! test compiles it without optimisation, so the loops over claims match slices instead of calling an iterator.
 
 use super::frontier::{Child, Piece, States};
 use super::held::{Known, Successor};

@@ -147,7 +147,7 @@ impl RunGraph<'_> {
     /// Returns a fingerprint of a state that is the same in all runs.
     pub(in crate::runs::link) fn state_key(&self, state: StateId) -> u64 {
         match (self, &self.chain) {
-            (Self::Shared(_), _) => id_key(state),
+            (Self::Shared(_), _) => FixedState::default().hash_one(state),
             (Self::Own(_), Some(chain)) => chain.keys[state as usize],
             (Self::Own(graph), None) => FixedState::default().hash_one(graph.state(state)),
         }
@@ -386,14 +386,6 @@ impl Graph {
         }
         self.add_facts(action, kind, &[])
     }
-}
-
-/// Returns a fingerprint of a state's ID. It is the output function of `SplitMix64`, so sums of them rarely collide.
-fn id_key(state: StateId) -> u64 {
-    let mut key = (u64::from(state) + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    key = (key ^ (key >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    key = (key ^ (key >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    key ^ (key >> 31)
 }
 
 /// Returns a fingerprint of an action's text.
