@@ -24,6 +24,6 @@ pub fn choose_constants(
 }
 
 /// Returns the error for constants that a model has refused.
-pub(crate) fn input_error(model: &str, refused: &ConstantError) -> InputError {
+pub fn input_error(model: &str, refused: &ConstantError) -> InputError {
     InputError::new(format!("{model}: {}", refused.problem())).with(refused.details().to_vec())
 }

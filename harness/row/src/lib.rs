@@ -19,7 +19,7 @@ pub use subject::{Claim, Subject};
 /// Parts for the other crates of proofmark. They are not public API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::constants::choose_constants;
+    pub use crate::constants::{choose_constants, input_error};
     pub use crate::entry::build_beyond_domains;
     pub use crate::replay::recheck::{Recheck, Status};
     pub use crate::replay::story::Story;

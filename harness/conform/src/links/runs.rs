@@ -21,7 +21,7 @@ use proofmark_check::{Engine, Options, Watch, check};
 use proofmark_core::Wait;
 use proofmark_input::excerpt::FileError;
 use proofmark_input::names::InputError;
-use proofmark_row::internal::choose_constants;
+use proofmark_row::internal::{choose_constants, input_error};
 use proofmark_vocabulary::{Catalogued, Constants, Describe, Model, Profile, Value};
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -226,10 +226,10 @@ pub(super) struct Run<S: Linked> {
 
 /// The system with the changed constants, and with the bugs of a plan.
 pub(super) fn build<S: Linked>(changes: &[(&'static str, Value)], plan: &Plan<'_>) -> Result<Built<S>, InputError> {
-    let refused = |refused: &dyn std::fmt::Display| InputError::new(format!("{}: {refused}", S::NAME));
     let start: Vec<_> = S::bounds()[0].constants.iter().chain(changes).cloned().collect();
     let constants = choose_constants(S::NAME, &S::constants(), &start, plan.set)?;
-    let mut system = S::new(&constants, planted(S::NAME, S::MUTANTS, plan.mutant)?).map_err(|error| refused(&error))?;
+    let bug = planted(S::NAME, S::MUTANTS, plan.mutant)?;
+    let mut system = S::new(&constants, bug).map_err(|refused| input_error(S::NAME, &refused))?;
     if let Some((guard, wrong)) = plan.guard
         && let Some((_, [dropped, never])) = S::guards().into_iter().nth(guard)
     {

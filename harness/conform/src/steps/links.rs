@@ -17,7 +17,7 @@ use proofmark_check::verdict::Judgement;
 use proofmark_check::{Counterexample, Step, Watch};
 use proofmark_input::excerpt::FileError;
 use proofmark_input::names::InputError;
-use proofmark_row::internal::choose_constants;
+use proofmark_row::internal::{choose_constants, input_error};
 use proofmark_vocabulary::{Catalogued, Change, Constants, Model, Value};
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
@@ -52,7 +52,7 @@ pub(super) fn build<P: Protocol>(
     let start: Vec<_> = P::bounds()[0].constants.iter().cloned().chain(changes).collect();
     let constants = choose_constants(P::NAME, &P::constants(), &start, plan.set)?;
     let bug = planted(P::NAME, P::MUTANTS, plan.mutant)?;
-    let protocol = P::new(&constants, bug).map_err(|refused| InputError::new(format!("{}: {refused}", P::NAME)))?;
+    let protocol = P::new(&constants, bug).map_err(|refused| input_error(P::NAME, &refused))?;
     let wrong_model = plan.guard.and_then(|(guard, wrong)| {
         let (_, [loosened, tightened]) = protocol.wrong_guards().into_iter().nth(guard)?;
         Some(if wrong == GuardMutation::Loosened { loosened } else { tightened })
