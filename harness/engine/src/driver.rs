@@ -60,7 +60,7 @@ use std::time::Duration;
 /// `create`, `perform` or `runtime` panics.
 #[must_use = "call `assert_ok`"]
 pub struct Driver<M, C> {
-    link: Link,
+    pub(crate) link: Link,
     reminder: Reminder,
     types: PhantomData<fn(M) -> C>,
 }
@@ -140,7 +140,7 @@ impl<M, C> Driver<M, C> {
     /// Limits the time of the runs. The result is then *incomplete*, unless you ask for a [`sample`](Self::sample).
     /// Searching the model and shrinking a failure do not count. `PROOFMARK_TIME_LIMIT` overrides it.
     pub fn time_limit(mut self, limit: Duration) -> Self {
-        self.link.options.timeout = Some(limit);
+        self.link.options.limit_time(limit);
         self
     }
 

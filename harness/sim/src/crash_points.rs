@@ -76,6 +76,7 @@
 // The plan: the faults, the passes that inject them, and the order in which those visit the runs.
 mod faults;
 mod long_walk;
+mod minimum;
 mod passes;
 mod schedule;
 mod test;
@@ -532,7 +533,7 @@ impl<M, C> CrashTest<M, C> {
 
     /// Limits the real time of the search, as [`Driver::time_limit`] does. The kinds of fault then take turns. If the
     /// limit cuts them short, the result is *incomplete*, unless the driver is a [`sample`](Driver::sample). A sample
-    /// needs a turn for each kind, and a crash at a point where the loss of its data would show.
+    /// needs a turn for each kind, 100 crash points, and a crash at a point where the loss of its data would show.
     pub fn time_limit(self, limit: Duration) -> Self {
         Self { driver: self.driver.time_limit(limit), ..self }
     }

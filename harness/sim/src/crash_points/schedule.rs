@@ -73,7 +73,9 @@ impl Test<'_> {
                 pin.first_stage = FIRST_ACTION + STAGES_OF_STEP * (pin.path.actions.len() - LAST_STEPS_OF_PIN);
             }
         }
+        let earlier_points = self.tried_points();
         let result = self.outside_timeout(|test| test.run_in_order(&pins));
+        self.minimum.points_of_pins += self.tried_points() - earlier_points;
         self.has_failed_pin = result.is_err();
         result
     }
@@ -115,9 +117,13 @@ impl Test<'_> {
         // A search that starts again also counts what it remembers, so it ends at the same place.
         let mut tried = 0;
         let mut is_finished = vec![false; runs.len()];
+        let mut has_all_points = vec![false; runs.len()];
         let mut round = 0;
         while is_finished.contains(&false) {
             for (index, run) in runs.iter().enumerate() {
+                if self.has_finished_overtime() {
+                    return Err(Stop::Timeout);
+                }
                 if is_finished[index] {
                     continue;
                 }
@@ -128,10 +134,19 @@ impl Test<'_> {
                     self.search.pace = pace;
                     let recording = self.record_run(run, round == 0)?;
                     for pass in self.passes() {
+                        if self.must_wait(pass) {
+                            is_finished[index] = false;
+                            continue;
+                        }
                         self.search.pass = pass;
                         self.note_progress(index, runs.len());
                         let rng = Rng::of(self.search.link.link().options().seed, &[index as u64, pass as u64]);
-                        is_finished[index] &= self.try_share(&recording, run.first_stage, round, rng, &mut tried)?;
+                        let has_all = self.try_share(&recording, run.first_stage, round, rng, &mut tried)?;
+                        is_finished[index] &= has_all;
+                        if has_all && pass == Pass::Crashes && pace == Pace::Yielding {
+                            has_all_points[index] = true;
+                            self.minimum.has_all_points |= !has_all_points.contains(&false);
+                        }
                     }
                 }
             }
@@ -163,13 +178,17 @@ impl Test<'_> {
         *tried += due - earlier;
 
         // A single target of slow code could take all the time. Without a limit, the machine's speed must not matter.
-        let slice = self.timeout.map(|time| (time / SLICES).saturating_mul(growth));
-        let end_of_slice = slice.and_then(|slice| Instant::now().checked_add(slice));
+        // Nor may it decide which crash points make up the minimum.
+        let end_of_slice = match self.timeout {
+            Some(_) if self.minimum.is_overtime && self.search.pass == Pass::Crashes => None,
+            Some(time) => Instant::now().checked_add((time / SLICES).saturating_mul(growth)),
+            None => None,
+        };
         self.search.deadline = self.deadline.into_iter().chain(end_of_slice).min();
         let passed = self.search.passed_tests();
         let result = self.search.try_targets(run, &targets[..due]);
         if result.is_ok() || self.search.passed_tests() > passed {
-            self.served_passes.insert(self.search.pass);
+            self.minimum.served_passes.insert(self.search.pass);
         }
         self.search.deadline = self.deadline;
         match result {

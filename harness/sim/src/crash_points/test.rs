@@ -1,10 +1,9 @@
 //! Runs the passes over the tour, and turns their verdict into a panic.
 
-use super::gaps::{
-    MOSTLY_KNOWN_FAILURES, PANIC_AFTER_ERROR, PARTLY_JUDGED, STATE_IN_DOUBT, UNREPEATABLE_CHOICES, UNTRIED_FAULTS,
-};
+use super::gaps::{MOSTLY_KNOWN_FAILURES, PANIC_AFTER_ERROR, PARTLY_JUDGED, STATE_IN_DOUBT, UNREPEATABLE_CHOICES};
 use super::groups::{Filter, Group};
 use super::host::{Boot, Hosts, Trial};
+use super::minimum::Minimum;
 use super::passes::Pass;
 use super::pins::{self, Given};
 use super::schedule::Run;
@@ -23,7 +22,6 @@ use proofmark_engine::internal::pool;
 use proofmark_engine::internal::search::in_turn;
 use proofmark_engine::internal::steps::plain_lines;
 use proofmark_scenario::FaultKind;
-use std::collections::HashSet;
 use std::convert::Infallible;
 use std::mem;
 use std::sync::atomic::Ordering;
@@ -108,7 +106,7 @@ pub(super) fn run(mut link: Link, recovery: Recovery, options: &Options) -> Cove
             start: Instant::now(),
             progress_pace: progress::Pace::default(),
             notices_loss: false,
-            served_passes: HashSet::new(),
+            minimum: Minimum::default(),
             changed_runs: 0,
             passed: None,
         };
@@ -153,8 +151,7 @@ pub(super) struct Test<'a> {
     pub(super) progress_pace: progress::Pace,
     /// Whether a comparison has rejected a disk without the data. In rounds, the code has also survived that point.
     pub(super) notices_loss: bool,
-    /// The passes that have tested something in the rounds.
-    pub(super) served_passes: HashSet<Pass>,
+    pub(super) minimum: Minimum,
     /// Number of runs of the tour in which the code made other choices when they were repeated.
     pub(super) changed_runs: usize,
     /// The latest run without faults that has passed.
@@ -171,7 +168,10 @@ impl Test<'_> {
             return Ok(coverage);
         }
 
-        let ended = repeated.and_then(|()| self.find_failure());
+        let ended = match repeated.and_then(|()| self.find_failure()) {
+            Err(Stop::Timeout) => self.work_overtime(),
+            ended => ended,
+        };
         let mut coverage = self.coverage();
         let link = self.search.link.link();
         let mut gaps = tour_gaps.to_vec();
@@ -203,7 +203,7 @@ impl Test<'_> {
         Ok(coverage)
     }
 
-    /// Judges a search that the time limit has ended. That is usual for a sample, which must only have tried each pass.
+    /// Judges a search that the time limit has ended. That is usual for a sample, which must only have its minimum.
     fn judge_timeout(&self, coverage: &mut Coverage) -> Result<Option<Gap>, String> {
         let limit = duration(self.timeout.unwrap_or_default().as_secs_f64());
         let reason = format!("it reached its `time_limit` of {limit}");
@@ -216,13 +216,11 @@ impl Test<'_> {
             return Err(format!("is vacuous: {reason} {NO_TELLING_CRASH}\n{coverage}"));
         }
 
-        let untried: Vec<_> = self.passes().into_iter().filter(|pass| !self.served_passes.contains(pass)).collect();
-        if untried.is_empty() {
-            coverage.reservations.push(format!("these are the faults that fitted into its `time_limit` of {limit}"));
-            return Ok(None);
+        let gap = self.gap_of_minimum(&reason);
+        if gap.is_none() {
+            coverage.reservations.push(format!("these faults are a sample, since {reason}"));
         }
-        let labels: Vec<_> = untried.into_iter().map(|pass| pass.plan().label).collect();
-        Ok(Some(UNTRIED_FAULTS.gap(format!("{reason} before it tried {}", labels.join(", ")))))
+        Ok(gap)
     }
 
     /// Returns the gaps of the faults that were tried.
@@ -268,6 +266,7 @@ impl Test<'_> {
             self.find_failure()?;
             // The search remembers the crash points whose failures it has skipped.
             self.search = Search { filter: Filter::default(), ..self.search.restarted() };
+            self.minimum.restart();
         }
         self.find_failure()?;
 
@@ -285,6 +284,7 @@ impl Test<'_> {
         let Some(search) = self.search.with_new_process_ids(&first) else { return Err(Stop::Failed(first)) };
 
         let former = mem::replace(&mut self.search, search);
+        self.minimum.restart();
         match self.run_schedule() {
             Err(Stop::Failed(second)) if process_ids::may_come_from_paths(&second) => {
                 self.search = former;

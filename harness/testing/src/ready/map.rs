@@ -154,7 +154,8 @@ impl<C: 'static> Map<C> {
         self.configure(move |driver| driver.seed(seed))
     }
 
-    /// Limits the time of the runs, as [`Driver::time_limit`] does. The default is 45 seconds.
+    /// Limits the time of the runs, as [`Driver::time_limit`] does. Without this call, the limit is 45 seconds,
+    /// and a test of crash points may take up to ten more minutes to try its minimum of faults.
     pub fn time_limit(self, limit: Duration) -> Self {
         self.configure(move |driver| driver.time_limit(limit))
     }

@@ -3,6 +3,7 @@
 use super::values::Sizes;
 use crate::driver::{Driver, Result};
 use crate::{Config, drive};
+use proofmark_engine::internal::with_default_time_limit;
 use proofmark_vocabulary::Checkable;
 use std::time::Duration;
 
@@ -37,8 +38,8 @@ impl<M: Checkable, C: 'static> Store<M, C> {
         link: impl FnOnce(Driver<M, C>) -> Driver<M, C>,
     ) -> Driver<M, C> {
         let Self { create, settings, .. } = self;
-        let driver =
-            drive!(model, Config::new().name(name)).create(move |_| create()).sample(steps).time_limit(TIMEOUT);
+        let driver = drive!(model, Config::new().name(name)).create(move |_| create()).sample(steps);
+        let driver = with_default_time_limit(driver, TIME_LIMIT, OVERTIME);
         settings.into_iter().fold(link(driver), |driver, setting| setting(driver))
     }
 }
@@ -52,4 +53,7 @@ pub(super) fn given<T>(operation: Option<&T>) -> &T {
 pub(super) const STEPS: u64 = 10_000;
 #[cfg(feature = "crash-points")]
 pub(super) const STEPS_WITH_CRASHES: u64 = 400;
-const TIMEOUT: Duration = Duration::from_secs(45);
+
+const TIME_LIMIT: Duration = Duration::from_secs(45);
+/// The further time that a slow test of crash points gets to try its minimum of faults.
+const OVERTIME: Duration = Duration::from_mins(10);

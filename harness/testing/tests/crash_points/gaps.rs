@@ -1,12 +1,14 @@
 //! The gaps of a test of crash points, and the time limit of a sample.
 
-use crate::log::{Action, Bug, Log, counting_compactions, next, rising};
+use crate::log::{Action, Bug, Log, Register, counting_compactions, next, rising};
 use crate::machine::Machine;
 use crate::report::fails;
 use crate::stores::sync;
 use crate::{BEYOND_CRASHES, OF_TIME, driver, driver_of, without_perform};
+use proofmark_engine::internal::with_default_time_limit;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
+use proofmark_testing::driver::Driver;
 use proofmark_testing::ready::{Map, MapModel};
 use proofmark_testing::sim::FaultKind;
 use std::fs;
@@ -131,42 +133,69 @@ fn a_gap_of_the_driver_fails_after_the_faults_and_either_method_accepts_it() {
     fails(test(Some(Bug::NoSync), None), &["diverges: after a crash"]);
 }
 
-#[test]
-fn a_sample_needs_a_turn_for_each_kind_of_fault() {
-    // The first step after a recovery lasts until the time is over. Simulated threads have no real clock to wait for.
-    let test = |limit: Duration| {
-        let is_over = Arc::new(AtomicBool::new(false));
-        let flag = Arc::clone(&is_over);
-        let has_begun = Arc::new(AtomicBool::new(false));
-        let begin = Arc::clone(&has_begun);
-        let (owner, dropped) = mpsc::channel::<()>();
-        std::thread::spawn(move || {
-            while !has_begun.load(Relaxed) && dropped.try_recv() == Err(mpsc::TryRecvError::Empty) {
-                std::thread::sleep(Duration::from_millis(10));
-            }
-            std::thread::sleep(limit);
-            flag.store(true, Relaxed);
-        });
-        without_perform(None)
-            .perform(move |log, action, _| {
-                std::hint::black_box(&owner);
-                if log.mark == 1 {
-                    begin.store(true, Relaxed);
-                    while !is_over.load(Relaxed) {
-                        std::hint::spin_loop();
-                    }
+/// Returns a sample whose first step after a recovery lasts for this time. Simulated threads have no real clock.
+fn stalling(bug: Option<Bug>, time: Duration) -> Driver<Register, Log> {
+    let is_over = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&is_over);
+    let has_begun = Arc::new(AtomicBool::new(false));
+    let begin = Arc::clone(&has_begun);
+    let (owner, dropped) = mpsc::channel::<()>();
+    std::thread::spawn(move || {
+        while !has_begun.load(Relaxed) && dropped.try_recv() == Err(mpsc::TryRecvError::Empty) {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        std::thread::sleep(time);
+        flag.store(true, Relaxed);
+    });
+    without_perform(bug)
+        .perform(move |log, action, _| {
+            std::hint::black_box(&owner);
+            if log.mark == 1 {
+                begin.store(true, Relaxed);
+                while !is_over.load(Relaxed) {
+                    std::hint::spin_loop();
                 }
-                Ok(log.perform(action)?)
-            })
-            .sample(100)
-            .threads(1)
-            .step_timeout(Duration::from_secs(3_600))
-            .reopen(|| Ok(Log::recovered()?))
-            .time_limit(limit)
+            }
+            Ok(log.perform(action)?)
+        })
+        .sample(100)
+        .threads(1)
+        .step_timeout(Duration::from_secs(3_600))
+}
+
+#[test]
+fn a_default_time_limit_grows_until_a_sample_has_its_minimum() {
+    let test = |bug, limit| {
+        with_default_time_limit(stalling(bug, limit), limit, Duration::from_hours(1)).reopen(move || {
+            let mut log = Log::open(bug)?;
+            log.mark = 1;
+            Ok(log)
+        })
+    };
+
+    // On a busy machine, a short limit may shorten the runs without faults.
+    assert!(LIMITS.into_iter().filter_map(|limit| catch_unwind(|| test(None, limit).assert_ok()).ok()).any(|it| {
+        it.points >= 100
+            && it.failed_calls > 0
+            && it.to_string().contains("a sample, since it reached its `time_limit`")
+    }));
+    assert!(LIMITS.into_iter().any(|limit| {
+        let ended = catch_unwind(|| test(Some(Bug::SyncErrorIgnored), limit).max_failures(1).assert_ok());
+        ended.is_err_and(|panic| panic.downcast::<String>().unwrap().contains("diverges: after a failed call"))
+    }));
+}
+
+#[test]
+fn a_sample_needs_many_crash_points_and_a_turn_for_each_kind_of_fault() {
+    // The user's limit replaces the default, and gets no overtime.
+    let test = |limit| {
+        let driver = with_default_time_limit(stalling(None, limit), Duration::MAX, Duration::from_hours(1));
+        driver.reopen(|| Ok(Log::recovered()?)).time_limit(limit)
     };
 
     // On a busy machine, a short limit may end before the first crash.
-    let parts = ["is incomplete: it reached its `time_limit`", "failed calls", r#"add `.accept(["untried-faults"])`."#];
+    let remedy = r#"add `.accept(["untried-faults"])`."#;
+    let parts = ["is incomplete: it reached its `time_limit`", "tried 100 crash points", "failed calls", remedy];
     assert!(LIMITS.into_iter().any(|limit| {
         let report = fails(test(limit), &[]);
         parts.iter().all(|part| report.contains(part))
@@ -200,8 +229,8 @@ fn broken_map_under_short_time_limits() {
 
 #[test]
 fn correct_map() {
-    // On a busy machine, a short limit may leave a gap.
-    let passes = |limit| match catch_unwind(|| map(true).time_limit(limit).assert_ok()) {
+    // On a busy machine, a short limit may end before the first crash.
+    let passes = |limit| match catch_unwind(|| map(true).time_limit(limit).accept(["untried-faults"]).assert_ok()) {
         Ok(coverage) => coverage.points > 0,
         Err(panic) => {
             let report = panic.downcast::<String>().unwrap();

@@ -18,6 +18,8 @@ pub struct Options {
     pub sample: Option<u64>,
     /// See `Driver::time_limit`.
     pub timeout: Option<Duration>,
+    /// The further time in which a sample of crash points may reach its minimum. A user's limit leaves none.
+    pub overtime: Duration,
     /// See `Driver::step_timeout`.
     pub step_timeout: Duration,
     /// See `Driver::pin_file`.
@@ -70,6 +72,12 @@ pub(super) enum Kept {
 }
 
 impl Options {
+    /// Sets the time limit that a user has chosen.
+    pub(crate) fn limit_time(&mut self, limit: Duration) {
+        self.timeout = Some(limit);
+        self.overtime = Duration::ZERO;
+    }
+
     pub(super) fn new(threads: usize) -> Self {
         Self {
             threads,
@@ -78,6 +86,7 @@ impl Options {
             max_transitions: 1_000_000,
             sample: None,
             timeout: None,
+            overtime: Duration::ZERO,
             step_timeout: Duration::from_secs(20),
             pins: Vec::new(),
             child_process: false,

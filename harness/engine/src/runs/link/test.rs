@@ -59,7 +59,9 @@ pub(crate) fn assert_ok(mut link: Link) -> Coverage {
 /// Gives a link the seed and the time that the environment asks for, and lets it mark the output of a failure.
 pub fn prepare(link: &mut Link, environment: &Environment) {
     link.options.seed = environment.seed.unwrap_or(link.options.seed);
-    link.options.timeout = environment.time_limit.or(link.options.timeout);
+    if let Some(limit) = environment.time_limit {
+        link.options.limit_time(limit);
+    }
     link.options.marks_output = true;
 
     // Without such a check, the limit would be reported as an option that has no effect.
