@@ -23,7 +23,7 @@ pub(super) struct Minimum {
     pub(super) served_passes: HashSet<Pass>,
     /// Whether each crash point of each run has had its first crashes. A small sample has fewer than [`MIN_POINTS`].
     pub(super) has_all_points: bool,
-    /// Number of the crash points of pins. They do not count, or a pin would shorten the search for new bugs.
+    /// Number of the crash points that pins had before the rounds. If they counted, a pin would shorten the search.
     pub(super) points_of_pins: usize,
     /// Whether the time limit has passed, so that the rounds end at the minimum.
     pub(super) is_overtime: bool,
@@ -63,6 +63,12 @@ impl Test<'_> {
     /// Returns whether a pass must leave its turn to those that are short of the minimum.
     pub(super) fn must_wait(&self, pass: Pass) -> bool {
         self.is_short_of_time() && self.lack_of(pass).is_none() && !self.has_minimum()
+    }
+
+    /// Returns whether a pass may exceed its slice of the time. Slow code would otherwise finish hardly any crash point.
+    /// A very costly point must not take all the overtime, so this holds only in its first half.
+    pub(super) fn must_finish_share(&self, pass: Pass) -> bool {
+        self.minimum.is_overtime && pass == Pass::Crashes && self.lack_of(pass).is_some() && !self.is_short_of_time()
     }
 
     /// Returns the gap of a sample that has ended below its minimum. `reason` names its time limit.

@@ -121,9 +121,6 @@ impl Test<'_> {
         let mut round = 0;
         while is_finished.contains(&false) {
             for (index, run) in runs.iter().enumerate() {
-                if self.has_finished_overtime() {
-                    return Err(Stop::Timeout);
-                }
                 if is_finished[index] {
                     continue;
                 }
@@ -134,6 +131,9 @@ impl Test<'_> {
                     self.search.pace = pace;
                     let recording = self.record_run(run, round == 0)?;
                     for pass in self.passes() {
+                        if self.has_finished_overtime() {
+                            return Err(Stop::Timeout);
+                        }
                         if self.must_wait(pass) {
                             is_finished[index] = false;
                             continue;
@@ -178,9 +178,8 @@ impl Test<'_> {
         *tried += due - earlier;
 
         // A single target of slow code could take all the time. Without a limit, the machine's speed must not matter.
-        // Nor may it decide which crash points make up the minimum.
         let end_of_slice = match self.timeout {
-            Some(_) if self.minimum.is_overtime && self.search.pass == Pass::Crashes => None,
+            Some(_) if self.must_finish_share(self.search.pass) => None,
             Some(time) => Instant::now().checked_add((time / SLICES).saturating_mul(growth)),
             None => None,
         };

@@ -6,14 +6,14 @@ use crate::report::fails;
 use crate::stores::sync;
 use crate::{BEYOND_CRASHES, OF_TIME, driver, driver_of, without_perform};
 use proofmark_engine::internal::with_default_time_limit;
-use proofmark_testing::crash_points::{CrashTest, Reopen};
+use proofmark_testing::crash_points::{Coverage, CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::ready::{Map, MapModel};
 use proofmark_testing::sim::FaultKind;
 use std::fs;
 use std::io::{Error, ErrorKind};
-use std::panic::catch_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -174,7 +174,7 @@ fn a_default_time_limit_grows_until_a_sample_has_its_minimum() {
     };
 
     // On a busy machine, a short limit may shorten the runs without faults.
-    assert!(LIMITS.into_iter().filter_map(|limit| catch_unwind(|| test(None, limit).assert_ok()).ok()).any(|it| {
+    assert!(LIMITS.into_iter().filter_map(|limit| unless_cut_short(test(None, limit))).any(|it| {
         it.points >= 100
             && it.failed_calls > 0
             && it.to_string().contains("a sample, since it reached its `time_limit`")
@@ -230,15 +230,21 @@ fn broken_map_under_short_time_limits() {
 #[test]
 fn correct_map() {
     // On a busy machine, a short limit may end before the first crash.
-    let passes = |limit| match catch_unwind(|| map(true).time_limit(limit).accept(["untried-faults"]).assert_ok()) {
-        Ok(coverage) => coverage.points > 0,
-        Err(panic) => {
-            let report = panic.downcast::<String>().unwrap();
-            assert!(!report.contains("diverges"), "{report}");
-            false
-        }
+    let passes = |limit| {
+        unless_cut_short(map(true).time_limit(limit).accept(["untried-faults"])).is_some_and(|it| it.points > 0)
     };
     assert!([2, 8, 45].map(Duration::from_secs).into_iter().any(passes));
+}
+
+/// Requires that a test finds no bug, and returns its coverage if it passes.
+fn unless_cut_short<M, C>(test: CrashTest<M, C>) -> Option<Coverage> {
+    let panic = match catch_unwind(AssertUnwindSafe(|| test.assert_ok())) {
+        Ok(coverage) => return Some(coverage),
+        Err(panic) => panic,
+    };
+    let report = panic.downcast::<String>().unwrap();
+    assert!(!report.contains("diverges"), "{report}");
+    None
 }
 
 /// Returns the test of a map with a file for each key.
