@@ -14,6 +14,9 @@ use proofmark_bench_checkers::plain::{self, Case, IS_OPTIMISED};
 #[cfg(not(debug_assertions))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+// Cargo would otherwise warn of an unused dependency.
+#[cfg(debug_assertions)]
+use mimalloc as _;
 
 fn main() -> anyhow::Result<()> {
     plain::main(&if IS_OPTIMISED { large() } else { small() })
