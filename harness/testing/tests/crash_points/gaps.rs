@@ -229,11 +229,10 @@ fn broken_map_under_short_time_limits() {
 
 #[test]
 fn correct_map() {
-    // On a busy machine, a short limit may end before the first crash.
-    let passes = |limit| {
-        unless_cut_short(map(true).time_limit(limit).accept(["untried-faults"])).is_some_and(|it| it.points > 0)
-    };
-    assert!([2, 8, 45].map(Duration::from_secs).into_iter().any(passes));
+    // On a busy machine, a short limit may leave a gap. The default limit then takes the time that it needs.
+    let limited = [2, 8].into_iter().map(|seconds| map(true).time_limit(Duration::from_secs(seconds)));
+    let mut tests = limited.chain(std::iter::once_with(|| map(true)));
+    assert!(tests.any(|test| unless_cut_short(test).is_some_and(|it| it.points > 0)));
 }
 
 /// Requires that a test finds no bug, and returns its coverage if it passes.
