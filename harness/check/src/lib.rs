@@ -74,8 +74,8 @@ pub mod internal {
     pub use crate::check::check_as;
     pub use crate::control::MemoryLimit;
     pub use crate::display::debug_tokens;
-    pub use crate::model::{DEADLOCK, FoundPaths, Query, Sought, with_query};
-    pub use crate::model::{action_of, annotate, annotation, erase_action, state_of};
+    pub use crate::model::{ActionList, ActionRef, DEADLOCK, FoundPaths, Query, Sought, with_query};
+    pub use crate::model::{action_of, erase_action, erase_generated, list_actions, origin_of, state_of, successor};
     pub use crate::paths::cover::{Path, cover, cover_lazily};
     pub use crate::paths::describe_steps;
     pub use crate::results::{NO_GOAL, OMITTED_STATE};

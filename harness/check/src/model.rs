@@ -13,10 +13,10 @@ mod state_list;
 mod stored;
 
 pub(crate) use actions::{Order, OrderedModel, Unsteady, repeat_step, successors};
-pub use any_action::{AnyAction, action_of, annotate, annotation, erase_action};
+pub use any_action::{ActionList, ActionRef, AnyAction, action_of, erase_action, erase_generated, origin_of};
 pub use any_state::{AnyState, state_of};
 pub(crate) use any_state::{ErasedState, are_alike, innermost};
-pub use erased::{AnyModel, with_query};
+pub use erased::{AnyModel, list_actions, successor, with_query};
 pub(crate) use fairness::{Class, Excuse, Obligations, StepClasses};
 pub(crate) use properties::{Claims, Evidence, Findings, StateClaim, StepClaim};
 pub use properties::{DEADLOCK, twin, two_of_one_name};

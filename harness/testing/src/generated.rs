@@ -42,7 +42,8 @@ mod state_machine;
 pub use state_machine::{State, StateMachine};
 
 use crate::driver::Driver;
-use proofmark_check::internal::{erase_action, state_of};
+use proofmark_check::counterexample_file::Origin;
+use proofmark_check::internal::{erase_generated, state_of};
 use proofmark_check::{AnyAction, AnyState};
 use proofmark_engine::internal::link::{Generator, Link, Source, Tree};
 use proofmark_vocabulary::Checkable;
@@ -110,7 +111,7 @@ where
     }
 
     fn source(&self) -> Box<dyn Source + '_> {
-        Box::new(Draws { strategies: self, strategy: None, runner: runner(&self.config, 0), action: None })
+        Box::new(Draws { strategies: self, strategy: None, runner: runner(&self.config, 0), drawn: None })
     }
 }
 
@@ -120,7 +121,8 @@ struct Draws<'a, M: Checkable, F, S> {
     /// The strategy of the current state.
     strategy: Option<S>,
     runner: TestRunner,
-    action: Option<M::Action>,
+    /// The action of the last draw, and its seed.
+    drawn: Option<(M::Action, u64)>,
 }
 
 impl<M: Checkable, F, S> Source for Draws<'_, M, F, S>
@@ -142,11 +144,12 @@ where
             self.runner = runner(&self.strategies.config, seed);
             strategy.new_tree(&mut self.runner).ok()?.current()
         };
-        Some(self.action.insert(action))
+        Some(&self.drawn.insert((action, seed)).0)
     }
 
-    fn action(&self) -> AnyAction {
-        erase_action::<M>(self.action.clone().expect("a draw comes first"))
+    fn take_action(&mut self) -> AnyAction {
+        let (action, seed) = self.drawn.take().expect("a draw comes first");
+        erase_generated::<M>(action, Origin::of_seed(seed))
     }
 }
 
@@ -157,8 +160,8 @@ struct Erased<M, T> {
 }
 
 impl<M: Checkable, T: ValueTree<Value = M::Action>> Tree for Erased<M, T> {
-    fn current(&self) -> AnyAction {
-        erase_action::<M>(self.tree.current())
+    fn current(&self, origin: Origin) -> AnyAction {
+        erase_generated::<M>(self.tree.current(), origin)
     }
 
     fn simplify(&mut self) -> bool {

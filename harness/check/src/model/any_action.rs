@@ -1,5 +1,6 @@
-//! An action with its type erased. It keeps the equality and the text of the action itself, and may carry a note.
+//! An action with its type erased. It keeps the equality and the text of the action itself.
 
+use crate::results::counterexample_file::Origin;
 use proofmark_vocabulary::Checkable;
 use std::any::Any;
 use std::fmt::{self, Debug};
@@ -7,28 +8,73 @@ use std::sync::Arc;
 
 /// An action of an [`AnyModel`](super::AnyModel).
 #[derive(Clone)]
-pub struct AnyAction(Arc<dyn ErasedAction>);
+pub struct AnyAction(Arc<WithOrigin<dyn ErasedAction>>);
+
+/// The actions that a model lists in one state. Unlike an [`AnyAction`], none has an allocation of its own.
+pub struct ActionList(Box<dyn ErasedList>);
+
+/// A borrowed action with its type erased.
+#[derive(Clone, Copy)]
+pub struct ActionRef<'a>(&'a dyn ErasedAction);
+
+struct WithOrigin<A: ?Sized> {
+    origin: Option<Origin>,
+    action: A,
+}
 
 impl AnyAction {
-    pub(super) fn new<A: PartialEq + Debug + Send + Sync + 'static>(action: A) -> Self {
-        Self(Arc::new(action))
+    pub(super) fn new<A: ErasedAction>(action: A) -> Self {
+        Self(Arc::new(WithOrigin { origin: None, action }))
     }
 
     pub(super) fn get<A: 'static>(&self) -> &A {
-        let action: &dyn Any = &*self.0;
-        action.downcast_ref().unwrap_or_else(|| {
-            action.downcast_ref::<Annotated>().expect("a model is asked about its own actions").action.get()
-        })
+        let action: &dyn Any = &self.0.action;
+        action.downcast_ref().expect("a model is asked about its own actions")
+    }
+}
+
+impl ActionList {
+    pub(super) fn new<A: ErasedAction>(actions: Vec<A>) -> Self {
+        Self(Box::new(actions))
+    }
+
+    /// Returns the actions in the model's order.
+    pub fn actions(&self) -> Vec<ActionRef<'_>> {
+        self.0.actions()
+    }
+}
+
+impl ActionRef<'_> {
+    /// Returns whether it equals an action.
+    pub fn is(self, other: &AnyAction) -> bool {
+        self.0.equals(other)
+    }
+
+    /// Returns a copy, which has no origin.
+    pub fn to_action(self) -> AnyAction {
+        self.0.copy()
+    }
+}
+
+impl<'a> From<&'a AnyAction> for ActionRef<'a> {
+    fn from(action: &'a AnyAction) -> Self {
+        Self(&action.0.action)
     }
 }
 
 impl PartialEq for AnyAction {
     fn eq(&self, other: &Self) -> bool {
-        self.0.equals(other)
+        self.0.action.equals(other)
     }
 }
 
 impl Debug for AnyAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.action.fmt(f)
+    }
+}
+
+impl Debug for ActionRef<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
@@ -44,40 +90,37 @@ pub fn erase_action<M: Checkable>(action: M::Action) -> AnyAction {
     AnyAction::new(action)
 }
 
-/// Returns an action that carries a note. It equals the plain action, and has the same text.
-pub fn annotate(action: AnyAction, note: Box<dyn Any + Send + Sync>) -> AnyAction {
-    AnyAction(Arc::new(Annotated { action, note }))
+/// Erases the type of a generated action of `M`. Its origin affects neither its equality nor its text.
+pub fn erase_generated<M: Checkable>(action: M::Action, origin: Origin) -> AnyAction {
+    AnyAction(Arc::new(WithOrigin { origin: Some(origin), action }))
 }
 
-/// Returns the note of an action, if it has one.
-pub fn annotation(action: &AnyAction) -> Option<&(dyn Any + Send + Sync)> {
-    let action: &dyn Any = &*action.0;
-    Some(&*action.downcast_ref::<Annotated>()?.note)
+/// Returns the origin of an action, if it is generated.
+pub fn origin_of(action: &AnyAction) -> Option<&Origin> {
+    action.0.origin.as_ref()
 }
 
-trait ErasedAction: Any + Debug + Send + Sync {
+pub(super) trait ErasedAction: Any + Debug + Send + Sync {
+    fn copy(&self) -> AnyAction;
     fn equals(&self, other: &AnyAction) -> bool;
 }
 
-impl<A: PartialEq + Debug + Send + Sync + 'static> ErasedAction for A {
+impl<A: Clone + PartialEq + Debug + Send + Sync + 'static> ErasedAction for A {
+    fn copy(&self) -> AnyAction {
+        AnyAction::new(self.clone())
+    }
+
     fn equals(&self, other: &AnyAction) -> bool {
         self == other.get::<A>()
     }
 }
 
-struct Annotated {
-    action: AnyAction,
-    note: Box<dyn Any + Send + Sync>,
+trait ErasedList {
+    fn actions(&self) -> Vec<ActionRef<'_>>;
 }
 
-impl ErasedAction for Annotated {
-    fn equals(&self, other: &AnyAction) -> bool {
-        self.action == *other
-    }
-}
-
-impl Debug for Annotated {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.action.fmt(f)
+impl<A: ErasedAction> ErasedList for Vec<A> {
+    fn actions(&self) -> Vec<ActionRef<'_>> {
+        self.iter().map(|action| ActionRef(action)).collect()
     }
 }

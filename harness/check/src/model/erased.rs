@@ -1,7 +1,7 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
-use super::any_action::AnyAction;
+use super::any_action::{ActionList, AnyAction};
 use super::any_state::AnyState;
 use super::query::Query;
 use crate::collections::compact;
@@ -89,6 +89,16 @@ pub fn with_query(model: &AnyModel, query: &Arc<Query>) -> AnyModel {
         query: Some(Arc::clone(query)),
         claims_by_name: Arc::default(),
     }
+}
+
+/// Like [`Model::actions`], for a caller that keeps few of the actions.
+pub fn list_actions(model: &AnyModel, state: &AnyState) -> ActionList {
+    model.erased.list_actions(state)
+}
+
+/// Like [`Model::next_state`], for a caller that keeps the action.
+pub fn successor(model: &AnyModel, state: &AnyState, action: &AnyAction) -> Option<AnyState> {
+    model.erased.next_state(state, action)
 }
 
 impl Model for AnyModel {
@@ -226,6 +236,7 @@ trait ErasedModel: Any + Send + Sync {
     fn has_heap_states(&self) -> bool;
     fn init_states(&self) -> Vec<AnyState>;
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>);
+    fn list_actions(&self, state: &AnyState) -> ActionList;
     fn next_state(&self, state: &AnyState, action: &AnyAction) -> Option<AnyState>;
     fn as_svg(&self, initial: &AnyState, actions: &[AnyAction]) -> Option<String>;
     fn within_boundary(&self, state: &AnyState) -> bool;
@@ -272,6 +283,12 @@ impl<D: Describe> ErasedModel for D {
         let mut listed = Vec::new();
         Model::actions(self, state.get(), &mut listed);
         actions.extend(listed.into_iter().map(AnyAction::new));
+    }
+
+    fn list_actions(&self, state: &AnyState) -> ActionList {
+        let mut listed = Vec::new();
+        Model::actions(self, state.get(), &mut listed);
+        ActionList::new(listed)
     }
 
     fn next_state(&self, before: &AnyState, action: &AnyAction) -> Option<AnyState> {

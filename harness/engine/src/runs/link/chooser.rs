@@ -3,7 +3,7 @@
 //! A lazy graph does not know its requests. There, a plan proposes actions until one turns out to be a request.
 
 use super::candidates::Candidates;
-use super::generator::{self, Generator, Origin, Wanted};
+use super::generator::{self, Generator, Wanted};
 use super::graph::{ActionId, Graph, Growth, Listings, RunGraph, StateId};
 use super::kinds::kind_name;
 use super::panics;
@@ -136,10 +136,9 @@ impl<'a> Chooser<'a> {
         self.used += 1;
         swarm.begin_step(graph.state(self.states[0]));
         for _ in 0..MAX_DRAWS {
-            let Some(Drawn { action, kind, seed }) = swarm.draw(&graph.model) else { continue };
+            let Some(Drawn { action, kind }) = swarm.draw(&graph.model) else { continue };
             let id = graph.offer_generated(&self.states, action, kind);
             if candidates.allow(graph, id) {
-                graph.set_origin(id, Origin::of_seed(seed));
                 return Some(id);
             }
         }

@@ -7,9 +7,10 @@
 mod text;
 
 pub(super) use proofmark_check::counterexample_file::Origin;
+pub(super) use proofmark_check::internal::origin_of as origin;
 
 use fastrand::Rng;
-use proofmark_check::internal::{annotate, annotation, debug_line};
+use proofmark_check::internal::debug_line;
 use proofmark_check::{AnyAction, AnyState};
 use std::fmt::Debug;
 
@@ -30,14 +31,14 @@ pub trait Source {
     /// Draws an action, or gives up. Most are rejected by their text, so it returns only that.
     fn draw(&mut self, seed: u64) -> Option<&dyn Debug>;
 
-    /// Returns the action that the last draw has found.
-    fn action(&self) -> AnyAction;
+    /// Removes the action that the last draw has found, and returns it with its origin.
+    fn take_action(&mut self) -> AnyAction;
 }
 
 /// An action and its simpler forms, like a `ValueTree` of proptest.
 pub trait Tree {
-    /// Returns the current action.
-    fn current(&self) -> AnyAction;
+    /// Returns the current action, which gets this origin.
+    fn current(&self, origin: Origin) -> AnyAction;
 
     /// Moves to a simpler action, and returns false if there is none.
     fn simplify(&mut self) -> bool;
@@ -80,21 +81,12 @@ impl Shrinking {
     }
 
     pub(super) fn current(&self) -> AnyAction {
-        with_origin(self.tree.current(), self.origin.clone())
+        self.tree.current(self.origin.clone())
     }
 }
 
 pub(super) fn draw(generator: &dyn Generator, state: &AnyState, seed: u64) -> Option<AnyAction> {
-    Some(with_origin(generator.draw(state, seed)?.current(), Origin::of_seed(seed)))
-}
-
-pub(super) fn with_origin(action: AnyAction, origin: Origin) -> AnyAction {
-    annotate(action, Box::new(origin))
-}
-
-/// Returns the origin of an action, unless it is listed.
-pub(super) fn origin(action: &AnyAction) -> Option<&Origin> {
-    annotation(action)?.downcast_ref()
+    Some(generator.draw(state, seed)?.current(Origin::of_seed(seed)))
 }
 
 /// Returns the origin of each request of a run, or nothing if they are listed.
@@ -140,11 +132,11 @@ pub(super) fn find(
         let mut shrinking = Shrinking::resume(generator, state, &Origin::of_seed(seed))?;
         while budget > 0 {
             budget -= 1;
-            let action = shrinking.tree.current();
+            let action = shrinking.current();
             let text = format!("{action:?}");
             let tokens = text::tokens(&text);
             if tokens == wanted_tokens && is_wanted(&action) {
-                return Some(shrinking.current());
+                return Some(action);
             }
             let covers = text::covers(&tokens, &wanted_tokens);
             if (!covers && shrinking.origin.moves.is_empty()) || !shrinking.advance(covers) {

@@ -2,6 +2,9 @@
 //!
 //! With a fixed mix, a structure stays near one size. So each phase rejects most draws of some kinds (Groce et al.,
 //! *Swarm Testing*, 2012): one phase fills the structure, and the next may drain it.
+//!
+//! A step in a full or empty structure needs dozens of draws if the model disables the favoured kinds. The phase still
+//! goes on, since some bugs need many steps there.
 
 use super::generator::Source;
 use super::kinds::{KindNames, kind_name};
@@ -33,7 +36,6 @@ pub(super) struct Drawn<'a> {
     pub(super) action: AnyAction,
     /// The name of its kind.
     pub(super) kind: &'a str,
-    pub(super) seed: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -95,7 +97,9 @@ impl<'a> Swarm<'a> {
             };
             let text = self.source.draw(seed)?;
             let known = if has_kinds_in_text { self.kinds.recognise(text) } else { None };
-            let kind = known.unwrap_or_else(|| self.kinds.insert(kind_name(model, &self.source.action())));
+            let mut taken = None;
+            let kind =
+                known.unwrap_or_else(|| self.kinds.insert(kind_name(model, taken.insert(self.source.take_action()))));
 
             // The state may allow only the avoided kinds.
             if !matches!(self.mix, Mix::Unchanged)
@@ -110,7 +114,8 @@ impl<'a> Swarm<'a> {
             if let Some(seeds) = &mut self.seeds {
                 seeds.push(seed);
             }
-            return Some(Drawn { action: self.source.action(), kind: self.kinds.get(kind), seed });
+            let action = taken.unwrap_or_else(|| self.source.take_action());
+            return Some(Drawn { action, kind: self.kinds.get(kind) });
         }
     }
 

@@ -4,6 +4,7 @@ use super::of_run::text_key;
 use super::{ActionFacts, ActionId, Edge, EdgeId, Graph, Index, Node, StateId, Status};
 use crate::runs::link::kinds::{Kind, MAX_KINDS, kind_names};
 use crate::runs::link::roles::Usage;
+use proofmark_check::internal::{ActionRef, list_actions, successor};
 use proofmark_check::{AnyAction, AnyState};
 use proofmark_vocabulary::Model;
 use std::fmt::{self, Debug};
@@ -21,16 +22,12 @@ impl Graph {
         }
         let first = self.edges.len() as EdgeId;
         let first_request = self.requests.len() as u32;
-        let state = self.state(from).clone();
 
-        let mut listed = Vec::new();
-        self.model.actions(&state, &mut listed);
-        self.order.apply(&mut listed);
-        let mut previous = None;
+        let mut actions = Vec::new();
+        let listed = self.add_listed(from, &mut actions);
         let mut ignored = Vec::new();
-        for action in listed {
-            let id = self.add_action(&action, &mut previous);
-            if let Some(next) = self.model.next_state(&state, action) {
+        for &id in &actions[listed] {
+            if let Some(next) = self.next_state(from, id) {
                 let edge = self.transition(from, id, next);
                 self.add_edge(edge);
             } else {
@@ -41,10 +38,8 @@ impl Graph {
             }
         }
 
-        let mut forbidden = self.roles.forbidden_in(&state);
-        self.order.apply(&mut forbidden);
-        for action in forbidden {
-            let id = self.add_action(&action, &mut previous);
+        let forbidden = self.add_forbidden(from, &mut actions);
+        for &id in &actions[forbidden] {
             self.add_edge(self.edge(from, id, from, Status::Forbidden));
         }
         for id in ignored {
@@ -53,6 +48,10 @@ impl Graph {
         let edges = self.assign_edges(from, first, first_request);
         self.nodes[from as usize].index = Index::of(self, from);
         edges
+    }
+
+    pub(super) fn next_state(&self, from: StateId, action: ActionId) -> Option<AnyState> {
+        successor(&self.model, self.state(from), self.action(action))
     }
 
     /// Gives a state the edges and the requests from these on.
@@ -133,20 +132,44 @@ impl Graph {
         id
     }
 
-    /// Returns the ID of an action that is listed after `previous`, and stores it there.
-    pub(super) fn add_action(&mut self, action: &AnyAction, previous: &mut Option<ActionId>) -> ActionId {
-        let guess = previous.map_or(0, |previous| self.facts[previous as usize].follower);
-        let is_right = !self.facts.is_empty() && self.action(guess) == action;
-        let id = if is_right { guess } else { self.actions.insert(Unhashed(action.clone())) };
+    /// Appends the IDs of the actions that the model lists in a state, and returns their places in `ids`.
+    pub(super) fn add_listed(&mut self, state: StateId, ids: &mut Vec<ActionId>) -> Range<usize> {
+        let listed = list_actions(&self.model, self.state(state));
+        self.add_actions(listed.actions(), ids)
+    }
 
-        if id as usize == self.facts.len() {
-            let (outer, nested) = kind_names(&self.model, action);
-            self.add_facts(action.clone(), &outer, &nested);
-            if self.growth.is_lazy {
-                self.facts[id as usize].key = text_key(action);
-            }
+    /// Does the same for the actions that the driver tries there unless the model enables them.
+    pub(super) fn add_forbidden(&mut self, state: StateId, ids: &mut Vec<ActionId>) -> Range<usize> {
+        let forbidden = self.roles.forbidden_in(self.state(state));
+        self.add_actions(forbidden.iter().map(ActionRef::from).collect(), ids)
+    }
+
+    fn add_actions(&mut self, mut actions: Vec<ActionRef<'_>>, ids: &mut Vec<ActionId>) -> Range<usize> {
+        self.order.apply(&mut actions);
+        let start = ids.len();
+        ids.reserve(actions.len());
+        for action in actions {
+            ids.push(self.add_action(action, ids.last().copied()));
         }
-        if let Some(previous) = previous.replace(id) {
+        start..ids.len()
+    }
+
+    /// Returns the ID of an action that is listed after `previous`.
+    fn add_action(&mut self, action: ActionRef<'_>, previous: Option<ActionId>) -> ActionId {
+        let guess = previous.map_or(0, |previous| self.facts[previous as usize].follower);
+        if !self.facts.is_empty() && action.is(self.action(guess)) {
+            return guess;
+        }
+
+        let action = action.to_action();
+        let id = self.actions.insert(Unhashed(action.clone()));
+        if id as usize == self.facts.len() {
+            let (outer, nested) = kind_names(&self.model, &action);
+            let key = if self.growth.is_lazy { text_key(&action) } else { 0 };
+            self.add_facts(action, &outer, &nested);
+            self.facts[id as usize].key = key;
+        }
+        if let Some(previous) = previous {
             self.facts[previous as usize].follower = id;
         }
         id

@@ -5,7 +5,6 @@
 
 use super::{ActionId, Edge, EdgeId, Graph, StateId, Status, Unhashed};
 use crate::runs::link::candidates::MAX_CANDIDATES;
-use crate::runs::link::generator::{self, Origin};
 use crate::runs::link::panics;
 use crate::runs::link::roles::Role;
 use foldhash::quality::FixedState;
@@ -74,8 +73,8 @@ impl RunGraph<'_> {
         of_states.clear();
         actions.clear();
         for &state in &*graph.with_internal_steps(states) {
-            let listed = graph.add_actions(graph.listed_in(state), actions);
-            let forbidden = graph.add_actions(graph.roles.forbidden_in(graph.state(state)), actions);
+            let listed = graph.add_listed(state, actions);
+            let forbidden = graph.add_forbidden(state, actions);
             of_states.push(Listing { state, listed, forbidden });
         }
 
@@ -127,12 +126,6 @@ impl RunGraph<'_> {
             });
         }
         id
-    }
-
-    /// Adds its origin to a generated action that was offered without one.
-    pub(in crate::runs::link) fn set_origin(&mut self, action: ActionId, origin: Origin) {
-        let stored = &mut self.own().facts[action as usize].action;
-        *stored = generator::with_origin(stored.clone(), origin);
     }
 
     /// Returns whether a stored state may differ from the run's in a variable that `==` omits. A graph of one run is
@@ -304,10 +297,6 @@ impl Graph {
         }
     }
 
-    fn next_state(&self, from: StateId, action: ActionId) -> Option<AnyState> {
-        self.model.next_state(self.state(from), self.action(action).clone())
-    }
-
     fn add_if_enabled(&mut self, from: StateId, action: ActionId) {
         if let Some(next) = self.next_state(from, action) {
             self.add_transition(from, action, next);
@@ -351,25 +340,8 @@ impl Graph {
     /// Returns the IDs of the actions that the model lists in a state.
     fn listed(&mut self, state: StateId) -> Vec<ActionId> {
         let mut ids = Vec::new();
-        self.add_actions(self.listed_in(state), &mut ids);
+        self.add_listed(state, &mut ids);
         ids
-    }
-
-    fn listed_in(&self, state: StateId) -> Vec<AnyAction> {
-        let mut listed = Vec::new();
-        self.model.actions(self.state(state), &mut listed);
-        listed
-    }
-
-    /// Appends the IDs of some actions to a list, and returns their places in it.
-    fn add_actions(&mut self, mut actions: Vec<AnyAction>, ids: &mut Vec<ActionId>) -> Range<usize> {
-        self.order.apply(&mut actions);
-        let start = ids.len();
-        let mut previous = None;
-        for action in &actions {
-            ids.push(self.add_action(action, &mut previous));
-        }
-        start..ids.len()
     }
 
     /// Returns the ID of a generated action. It replaces an equal one, since its origin belongs to the current state.
