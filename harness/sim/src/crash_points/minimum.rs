@@ -62,18 +62,23 @@ impl Test<'_> {
 
     /// Returns whether a pass must leave its turn to those that are short of the minimum.
     pub(super) fn must_wait(&self, pass: Pass) -> bool {
-        self.is_short_of_time() && self.lack_of(pass).is_none() && !self.has_minimum()
+        self.is_short_of_time() && self.has_minimum_of(pass) && !self.has_minimum()
     }
 
     /// Returns whether a pass may exceed its slice of the time. Slow code would otherwise finish hardly any crash point.
     /// A very costly point must not take all the overtime, so this holds only in its first half.
     pub(super) fn must_finish_share(&self, pass: Pass) -> bool {
-        self.minimum.is_overtime && pass == Pass::Crashes && self.lack_of(pass).is_some() && !self.is_short_of_time()
+        self.minimum.is_overtime && pass == Pass::Crashes && !self.has_minimum_of(pass) && !self.is_short_of_time()
     }
 
     /// Returns the gap of a sample that has ended below its minimum. `reason` names its time limit.
     pub(super) fn gap_of_minimum(&self, reason: &str) -> Option<Gap> {
-        let untried: Vec<_> = self.passes().into_iter().filter_map(|pass| self.lack_of(pass)).collect();
+        let describe = |pass: Pass| match pass {
+            Pass::Crashes if self.lacks_points() => format!("{MIN_POINTS} crash points"),
+            _ => pass.plan().label.to_owned(),
+        };
+        let untried: Vec<_> =
+            self.passes().into_iter().filter(|&pass| !self.has_minimum_of(pass)).map(describe).collect();
         if untried.is_empty() {
             return None;
         }
@@ -92,19 +97,15 @@ impl Test<'_> {
     }
 
     fn has_minimum(&self) -> bool {
-        self.passes().into_iter().all(|pass| self.lack_of(pass).is_none())
+        self.passes().into_iter().all(|pass| self.has_minimum_of(pass))
     }
 
-    /// Returns the faults that a pass has yet to try for the minimum, if there are any.
-    fn lack_of(&self, pass: Pass) -> Option<String> {
-        let Minimum { served_passes, has_all_points, points_of_pins, .. } = &self.minimum;
-        if pass == Pass::Crashes && !has_all_points && self.tried_points() < points_of_pins + MIN_POINTS {
-            Some(format!("{MIN_POINTS} crash points"))
-        } else if served_passes.contains(&pass) {
-            None
-        } else {
-            Some(pass.plan().label.to_owned())
-        }
+    fn has_minimum_of(&self, pass: Pass) -> bool {
+        self.minimum.served_passes.contains(&pass) && !(pass == Pass::Crashes && self.lacks_points())
+    }
+
+    fn lacks_points(&self) -> bool {
+        !self.minimum.has_all_points && self.tried_points() < self.minimum.points_of_pins + MIN_POINTS
     }
 
     /// Returns whether a sample without a failure has used half of the last time that it gets.

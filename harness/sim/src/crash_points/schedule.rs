@@ -22,6 +22,17 @@ pub(super) struct Run {
     pub(super) first_stage: usize,
 }
 
+/// The progress of a search in rounds.
+struct Rounds {
+    /// The number of the current round, from 0.
+    round: u32,
+    /// Number of targets so far. A search that starts again also counts those that it remembers, so it ends at the same
+    /// place.
+    tried: usize,
+    /// For each run, whether all its crash points have had their first crashes.
+    has_all_points: Vec<bool>,
+}
+
 impl Test<'_> {
     /// Applies all passes to all runs, until one fails or the budget ends.
     pub(super) fn run_schedule(&mut self) -> Result<(), Stop> {
@@ -114,45 +125,48 @@ impl Test<'_> {
             self.crash_where_loss_shows(runs)?;
         }
 
-        // A search that starts again also counts what it remembers, so it ends at the same place.
-        let mut tried = 0;
-        let mut is_finished = vec![false; runs.len()];
-        let mut has_all_points = vec![false; runs.len()];
-        let mut round = 0;
-        while is_finished.contains(&false) {
-            for (index, run) in runs.iter().enumerate() {
-                if is_finished[index] {
-                    continue;
-                }
-                is_finished[index] = true;
-                let paces: &[Pace] =
-                    if self.can_lag(&run.path)? { &[Pace::Yielding, Pace::Hurried] } else { &[Pace::Yielding] };
-                for &pace in paces {
-                    self.search.pace = pace;
-                    let recording = self.record_run(run, round == 0)?;
-                    for pass in self.passes() {
-                        if self.has_finished_overtime() {
-                            return Err(Stop::Timeout);
-                        }
-                        if self.must_wait(pass) {
-                            is_finished[index] = false;
-                            continue;
-                        }
-                        self.search.pass = pass;
-                        self.note_progress(index, runs.len());
-                        let rng = Rng::of(self.search.link.link().options().seed, &[index as u64, pass as u64]);
-                        let has_all = self.try_share(&recording, run.first_stage, round, rng, &mut tried)?;
-                        is_finished[index] &= has_all;
-                        if has_all && pass == Pass::Crashes && pace == Pace::Yielding {
-                            has_all_points[index] = true;
-                            self.minimum.has_all_points |= !has_all_points.contains(&false);
-                        }
-                    }
+        let mut rounds = Rounds { round: 0, tried: 0, has_all_points: vec![false; runs.len()] };
+        let mut unfinished: Vec<_> = (0..runs.len()).collect();
+        while !unfinished.is_empty() {
+            for index in std::mem::take(&mut unfinished) {
+                if !self.visit(&runs[index], index, &mut rounds)? {
+                    unfinished.push(index);
                 }
             }
-            round += 1;
+            rounds.round += 1;
         }
         Ok(())
+    }
+
+    /// Gives each pass its share of the run with this index, at each pace. Returns whether all targets have passed.
+    fn visit(&mut self, run: &Run, index: usize, rounds: &mut Rounds) -> Result<bool, Stop> {
+        let paces: &[Pace] =
+            if self.can_lag(&run.path)? { &[Pace::Yielding, Pace::Hurried] } else { &[Pace::Yielding] };
+        let mut is_finished = true;
+        for &pace in paces {
+            self.search.pace = pace;
+            let recording = self.record_run(run, rounds.round == 0)?;
+            for pass in self.passes() {
+                if self.has_finished_overtime() {
+                    return Err(Stop::Timeout);
+                }
+                if self.must_wait(pass) {
+                    is_finished = false;
+                    continue;
+                }
+
+                self.search.pass = pass;
+                self.note_progress(index, rounds.has_all_points.len());
+                let rng = Rng::of(self.search.link.link().options().seed, &[index as u64, pass as u64]);
+                let has_all = self.try_share(&recording, run.first_stage, rng, rounds)?;
+                is_finished &= has_all;
+                if has_all && pass == Pass::Crashes && pace == Pace::Yielding {
+                    rounds.has_all_points[index] = true;
+                    self.minimum.has_all_points |= !rounds.has_all_points.contains(&false);
+                }
+            }
+        }
+        Ok(is_finished)
     }
 
     /// Tries the targets of the current pass that are due up to a round. Returns whether all targets have passed.
@@ -160,10 +174,10 @@ impl Test<'_> {
         &mut self,
         run: &Arc<Recording>,
         first_stage: usize,
-        round: u32,
         mut rng: Rng,
-        tried: &mut usize,
+        rounds: &mut Rounds,
     ) -> Result<bool, Stop> {
+        let Rounds { round, ref mut tried, .. } = *rounds;
         let mut targets = self.search.targets(run, first_stage);
         for index in 1..targets.len() {
             targets.swap(index, rng.below(index as u64 + 1) as usize);

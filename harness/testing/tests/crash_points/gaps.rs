@@ -166,11 +166,8 @@ fn stalling(bug: Option<Bug>, time: Duration) -> Driver<Register, Log> {
 #[test]
 fn a_default_time_limit_grows_until_a_sample_has_its_minimum() {
     let test = |bug, limit| {
-        with_default_time_limit(stalling(bug, limit), limit, Duration::from_hours(1)).reopen(move || {
-            let mut log = Log::open(bug)?;
-            log.mark = 1;
-            Ok(log)
-        })
+        with_default_time_limit(stalling(bug, limit), limit, Duration::from_hours(1))
+            .reopen(move || Ok(Log::recovered(bug)?))
     };
 
     // On a busy machine, a short limit may shorten the runs without faults.
@@ -190,7 +187,7 @@ fn a_sample_needs_many_crash_points_and_a_turn_for_each_kind_of_fault() {
     // The user's limit replaces the default, and gets no overtime.
     let test = |limit| {
         let driver = with_default_time_limit(stalling(None, limit), Duration::MAX, Duration::from_hours(1));
-        driver.reopen(|| Ok(Log::recovered()?)).time_limit(limit)
+        driver.reopen(|| Ok(Log::recovered(None)?)).time_limit(limit)
     };
 
     // On a busy machine, a short limit may end before the first crash.

@@ -89,7 +89,7 @@ fn recovered_code_gets_generated_actions_too() {
             flag.fetch_or(log.mark == 1 && *action == Action::Set(200), Relaxed);
             Ok(log.perform(action)?)
         })
-        .reopen(|| Ok(Log::recovered()?))
+        .reopen(|| Ok(Log::recovered(None)?))
         .without(BEYOND_CRASHES)
         .assert_ok();
     assert!(has_happened.load(Relaxed));

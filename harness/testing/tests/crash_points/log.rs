@@ -97,9 +97,9 @@ impl Log {
         Ok(Self { value: records.last().map_or(0, |record| record[0]), mark: 0, file, is_poisoned: false, bug })
     }
 
-    /// Opens a correct log with the mark 1, by which a test tells it from a new one.
-    pub(super) fn recovered() -> Result<Self> {
-        Ok(Self { mark: 1, ..Self::open(None)? })
+    /// Opens a log with the mark 1, by which a test tells it from a new one.
+    pub(super) fn recovered(bug: Option<Bug>) -> Result<Self> {
+        Ok(Self { mark: 1, ..Self::open(bug)? })
     }
 
     pub(super) fn perform(&mut self, action: &Action) -> Result<()> {
