@@ -1,4 +1,7 @@
 //! Sets of the bytes of one sector.
+//!
+//! Each crash point has a set for each unsynced sector. A user's test may be unoptimised, and would call an iterator or a
+//! closure for each byte or word. So the loops count an index.
 
 use crate::disk::SECTOR;
 use std::ops::{BitAnd, BitOrAssign, Range, Sub};
@@ -20,10 +23,18 @@ impl Mask {
     /// Returns the bytes in which two slices differ. Both begin at `offset`, and end in the same sector.
     pub(crate) fn difference(one: &[u8], other: &[u8], offset: u64) -> Self {
         let mut mask = Self::NONE;
-        if one != other {
-            for (bit, (one, other)) in ((offset % SECTOR) as usize..).zip(iter::zip(one, other)) {
-                mask.0[bit / 64] |= u64::from(one != other) << (bit % 64);
+        if one == other {
+            return mask;
+        }
+
+        let first = (offset % SECTOR) as usize;
+        let length = one.len().min(other.len());
+        let mut at = 0;
+        while at < length {
+            if one[at] != other[at] {
+                mask.0[(first + at) / 64] |= 1 << ((first + at) % 64);
             }
+            at += 1;
         }
         mask
     }
@@ -67,22 +78,36 @@ impl Mask {
 impl BitAnd for Mask {
     type Output = Self;
 
-    fn bitand(self, other: Self) -> Self {
-        Self(array::from_fn(|word| self.0[word] & other.0[word]))
+    fn bitand(mut self, other: Self) -> Self {
+        let mut word = 0;
+        while word < WORDS {
+            self.0[word] &= other.0[word];
+            word += 1;
+        }
+        self
     }
 }
 
 impl BitOrAssign for Mask {
     fn bitor_assign(&mut self, other: Self) {
-        self.0 = array::from_fn(|word| self.0[word] | other.0[word]);
+        let mut word = 0;
+        while word < WORDS {
+            self.0[word] |= other.0[word];
+            word += 1;
+        }
     }
 }
 
 impl Sub for Mask {
     type Output = Self;
 
-    fn sub(self, other: Self) -> Self {
-        Self(array::from_fn(|word| self.0[word] & !other.0[word]))
+    fn sub(mut self, other: Self) -> Self {
+        let mut word = 0;
+        while word < WORDS {
+            self.0[word] &= !other.0[word];
+            word += 1;
+        }
+        self
     }
 }
 

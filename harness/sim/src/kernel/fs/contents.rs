@@ -157,9 +157,19 @@ impl Page {
     /// Returns 0 for a page of zeros. A page never changes its index, so the cached hash may include that.
     fn fingerprint(&self, index: u64) -> u64 {
         *self.hash.get_or_init(|| {
-            let last = self.bytes.iter().rposition(|&byte| byte != 0);
-            last.map_or(0, |last| hash((index, &self.bytes[..=last])))
+            let bytes = self.without_last_zeros();
+            if bytes.is_empty() { 0 } else { hash((index, bytes)) }
         })
+    }
+
+    /// Returns its bytes up to the last one that is not zero. Comparing slices is fast in an unoptimised build too.
+    fn without_last_zeros(&self) -> &[u8] {
+        static ZEROS: [u8; PAGE as usize] = [0; _];
+        let mut bytes = self.bytes.as_slice();
+        for power in (0..=PAGE.ilog2()).rev() {
+            bytes = bytes.strip_suffix(&ZEROS[..1 << power]).unwrap_or(bytes);
+        }
+        bytes
     }
 }
 
