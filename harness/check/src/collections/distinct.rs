@@ -25,6 +25,7 @@ pub(crate) fn equal<S: PartialEq + Hash + Debug>(one: &S, other: &S) -> bool {
 
 /// A set that numbers its values in the order of insertion. It finds them by hash and compares them with `==`, since a
 /// model's states need not be `Eq`.
+#[derive(Clone)]
 pub struct Distinct<T> {
     values: Vec<T>,
     index: Index,

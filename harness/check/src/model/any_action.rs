@@ -28,8 +28,7 @@ impl AnyAction {
     }
 
     pub(super) fn get<A: 'static>(&self) -> &A {
-        let action: &dyn Any = &self.0.action;
-        action.downcast_ref().expect("a model is asked about its own actions")
+        ActionRef::from(self).get()
     }
 }
 
@@ -44,7 +43,12 @@ impl ActionList {
     }
 }
 
-impl ActionRef<'_> {
+impl<'a> ActionRef<'a> {
+    pub(super) fn get<A: 'static>(self) -> &'a A {
+        let action: &dyn Any = self.0;
+        action.downcast_ref().expect("a model is asked about its own actions")
+    }
+
     /// Returns whether it equals an action.
     pub fn is(self, other: &AnyAction) -> bool {
         self.0.equals(other)
@@ -119,7 +123,7 @@ trait ErasedList {
     fn actions(&self) -> Vec<ActionRef<'_>>;
 }
 
-impl<A: ErasedAction> ErasedList for Vec<A> {
+impl<T: ErasedAction> ErasedList for Vec<T> {
     fn actions(&self) -> Vec<ActionRef<'_>> {
         self.iter().map(|action| ActionRef(action)).collect()
     }

@@ -1,7 +1,7 @@
 //! A model with its type erased. What need not be as fast as the search (replay, the explorer, Stateright's checker) is
 //! compiled once for this type, instead of once for each model.
 
-use super::any_action::{ActionList, AnyAction};
+use super::any_action::{ActionList, ActionRef, AnyAction};
 use super::any_state::AnyState;
 use super::query::Query;
 use crate::collections::compact;
@@ -97,7 +97,7 @@ pub fn list_actions(model: &AnyModel, state: &AnyState) -> ActionList {
 }
 
 /// Like [`Model::next_state`], for a caller that keeps the action.
-pub fn successor(model: &AnyModel, state: &AnyState, action: &AnyAction) -> Option<AnyState> {
+pub fn successor(model: &AnyModel, state: &AnyState, action: ActionRef<'_>) -> Option<AnyState> {
     model.erased.next_state(state, action)
 }
 
@@ -114,7 +114,7 @@ impl Model for AnyModel {
     }
 
     fn next_state(&self, state: &AnyState, action: AnyAction) -> Option<AnyState> {
-        self.erased.next_state(state, &action)
+        self.erased.next_state(state, ActionRef::from(&action))
     }
 
     fn as_svg(&self, path: Path<AnyState, AnyAction>) -> Option<String> {
@@ -237,7 +237,7 @@ trait ErasedModel: Any + Send + Sync {
     fn init_states(&self) -> Vec<AnyState>;
     fn actions(&self, state: &AnyState, actions: &mut Vec<AnyAction>);
     fn list_actions(&self, state: &AnyState) -> ActionList;
-    fn next_state(&self, state: &AnyState, action: &AnyAction) -> Option<AnyState>;
+    fn next_state(&self, state: &AnyState, action: ActionRef<'_>) -> Option<AnyState>;
     fn as_svg(&self, initial: &AnyState, actions: &[AnyAction]) -> Option<String>;
     fn within_boundary(&self, state: &AnyState) -> bool;
     fn action_kinds(&self) -> &'static [&'static str];
@@ -291,7 +291,7 @@ impl<D: Describe> ErasedModel for D {
         ActionList::new(listed)
     }
 
-    fn next_state(&self, before: &AnyState, action: &AnyAction) -> Option<AnyState> {
+    fn next_state(&self, before: &AnyState, action: ActionRef<'_>) -> Option<AnyState> {
         Model::next_state(self, before.get(), action.get::<D::Action>().clone()).map(AnyState::new)
     }
 

@@ -26,13 +26,16 @@ mod undos;
 mod warnings;
 
 use log::{Action, Bug, Log, Register, endless, register};
+use machine::Machine;
 use proofmark_test_support::reports::line_of;
 use proofmark_testing::crash_points::{CrashTest, Reopen};
 use proofmark_testing::drive;
 use proofmark_testing::driver::Driver;
 use proofmark_testing::sim::{Durability, FaultKind};
 use report::fails;
+use std::cell::Cell;
 use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -136,6 +139,26 @@ fn code_that_catches_its_panic_at_an_injected_error_is_still_judged() {
     };
     assert!(test(true).assert_ok().failed_calls > 0);
     fails(test(false), &["after a failed call", "`value` disagrees"]);
+}
+
+#[test]
+fn a_recovery_that_is_only_compared_computes_no_transition() {
+    static WITHOUT_TRANSITION: AtomicUsize = AtomicUsize::new(0);
+    // Each recovery has a new thread.
+    thread_local!(static IS_COUNTED: Cell<bool> = const { Cell::new(false) });
+    let reopen = || {
+        IS_COUNTED.set(true);
+        WITHOUT_TRANSITION.fetch_add(1, Relaxed);
+        Ok(Log::open(None)?)
+    };
+    let next = |value: &u8, action| {
+        WITHOUT_TRANSITION.fetch_sub(usize::from(IS_COUNTED.take()), Relaxed);
+        log::next(value, action)
+    };
+
+    let test = driver_of(Machine::new(log::rising, next), None).reopen(reopen);
+    let coverage = test.without(BEYOND_TORN_WRITES).assert_ok();
+    assert!(coverage.states > 0 && WITHOUT_TRANSITION.load(Relaxed) >= coverage.states, "{coverage}");
 }
 
 #[test]

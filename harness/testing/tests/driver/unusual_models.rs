@@ -7,7 +7,7 @@ use proofmark_testing::driver::Driver;
 use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 
-/// A state whose `==` and `Hash` omit a variable.
+/// A state or an action whose `==` and `Hash` omit a variable.
 #[derive(Clone, Debug, Default)]
 struct Partial<T> {
     value: u8,
@@ -41,6 +41,22 @@ fn a_random_model_is_refused() {
 
     let start = "the model is not deterministic: two calls of `next_state` gave unequal results for 7";
     fails_with(test(Machine::new(|_| vec![7], |_, _| Some(random()))), start);
+}
+
+#[test]
+fn the_tour_has_the_transitions_of_equal_actions_that_differ() {
+    let with_version = |&version: &u8| vec![Partial { value: 0, omitted: version }];
+    let write = |&version: &u8, action: Partial<u8>| (action.omitted == version).then_some((version + 1) % 3);
+    let coverage = drive!(Machine::new(with_version, write))
+        .create(|_| Ok(0))
+        .perform(|version, _, _| {
+            *version = (*version + 1) % 3;
+            Ok(())
+        })
+        .agree(|version, model| model.equals("version", *version, |version| *version))
+        .walk_steps(0)
+        .assert_ok();
+    assert_eq!((coverage.taken, coverage.transitions), (3, Some(3)));
 }
 
 #[test]

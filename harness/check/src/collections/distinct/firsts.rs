@@ -3,7 +3,7 @@
 //! A lookup in a `HashMap` reads two distant parts of memory, and makes dozens of calls in an unoptimised build.
 
 /// The place of each hash, with linear probing.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Firsts {
     /// Hashes with their places. The length is a power of two, and at least a quarter have the place [`EMPTY`].
     slots: Box<[(u64, usize)]>,

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 /// If many values have one hash, they are looked up by a digest of their `Debug` text as well. That assumes that equal
 /// values have the same digest. As many new values as time allows test the assumption against all others, and once it
 /// has failed, texts are no longer used.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Index {
     /// The first value of each hash.
     firsts: Firsts,
@@ -25,7 +25,7 @@ pub(crate) struct Index {
     longest_scan: usize,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Crowd {
     places: Vec<usize>,
     by_text: HashMap<u64, Vec<usize>, FixedState>,

@@ -7,9 +7,11 @@ mod chain;
 mod growing;
 mod index;
 mod of_run;
+mod template;
 
 pub(super) use index::Index;
 pub(super) use of_run::{Growth, Listings, RunGraph};
+pub(super) use template::Template;
 
 use super::determinism::Order;
 use super::kinds::Kind;
@@ -108,9 +110,10 @@ pub(super) enum Status {
 }
 
 /// An action, with what the user has said about it and the indices of its kinds.
+#[derive(Clone)]
 pub(super) struct ActionFacts {
     action: AnyAction,
-    /// A fingerprint of the text, if the graph is lazy and the action is listed.
+    /// A fingerprint of the text, if a lazy graph has added the action as a listed one.
     key: u64,
     pub(super) usage: Usage,
     pub(super) kind: usize,

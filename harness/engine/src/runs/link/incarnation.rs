@@ -3,17 +3,15 @@
 //! An incarnation tells the machine when each stage begins, and returns the states that the model allows after a crash
 //! in that stage. Disks are left to the machine.
 
+mod requests;
 mod settling;
 
 use super::candidates::Candidates;
 use super::context::{Context, Invariants};
 use super::divergence::Divergence;
-use super::generator::{self, Generator, Wanted};
-use super::graph::{ActionId, Graph, Growth, RunGraph, StateId, Status};
+use super::graph::{ActionId, Graph, Growth, StateId, Template};
 use super::inbox::{Backtraces, Inbox, Process};
 use super::job::Monitor;
-use super::kinds::kind_name;
-use super::plan::is_same;
 use super::record::{Call, Cause, Manner, Pace, Panicked, Record};
 use super::recovery::{Recovery, StateSet, Window, after_internal_steps};
 use super::simulator::{Simulator, Stage};
@@ -33,6 +31,7 @@ use std::sync::Arc;
 pub struct RecoveringLink {
     link: Link,
     context: Arc<Context>,
+    template: Template,
     recovery: Recovery,
 }
 
@@ -127,7 +126,7 @@ impl RecoveringLink {
             return Err("the driver cannot compare the recovered code: add `.agree(|code, model| …)`".to_owned());
         }
         let context = link.context(Graph::new(&link.model, &link.roles)?, Invariants::InGeneratedRuns);
-        Ok(Self { link: link.clone(), context, recovery })
+        Ok(Self { link: link.clone(), template: Template::of(&context.graph), context, recovery })
     }
 
     /// Returns the link.
@@ -145,11 +144,16 @@ impl RecoveringLink {
         &self.recovery
     }
 
-    /// Takes note of what the runs without faults have shown about the model.
+    /// Takes note of what the runs without faults have shown about the model. It also numbers the first actions, since
+    /// those runs would have reported a panic in listing them.
     pub fn learn_from(&mut self, outcome: &Outcome) {
         // The candidates after a failed action do not keep the variables that `==` omits.
         if outcome.omits_variables {
             self.recovery.compares_after_errors = false;
+        }
+        // The numbers of actions affect the random choices, so they must not depend on the runs or the pins.
+        if let Some(initial) = self.context.graph.states().first() {
+            self.template.add_actions_of(initial.clone());
         }
     }
 
@@ -158,15 +162,16 @@ impl RecoveringLink {
     /// # Errors
     /// If anything but the code panics, or the runtime does not finish the run.
     pub fn run(&self, incarnation: &Incarnation, simulator: &dyn Simulator) -> Result<Ended, String> {
-        let Context { code, graph, .. } = &*self.context;
+        let code = &self.context.code;
         let states = match &incarnation.start {
             Start::Create(initial) => vec![initial.clone()],
             Start::Reopen(states) => states.to_vec(),
         };
         let inbox = Inbox::new(&code.panics, Backtraces::Omitted, Process::Simulated);
         panics::record(&inbox, || {
-            let growth = Growth { is_lazy: false, is_unbounded: self.has_generator() };
-            let graph = RunGraph::Own(Box::new(graph.starting_at(states, growth)));
+            // The window of each stage needs all restarts of its states.
+            let growth = Growth { is_lazy: !self.recovery.has_restarts(), is_unbounded: self.has_generator() };
+            let graph = self.template.starting_at(states, growth);
             let candidates = Candidates::new(0..graph.initial);
             let monitor = Monitor::default();
             monitor.record().pace = incarnation.pace;
@@ -254,14 +259,7 @@ impl Runner<'_> {
         self.agree(code).await?;
 
         for action in &self.incarnation.actions {
-            if let Some(origin) = generator::origin(action) {
-                self.offer_generated(|generator, state| {
-                    generator::find(generator, state, Wanted::Action(action), origin)
-                });
-            }
-            let requests = self.requests();
-            if let Some(request) = requests.into_iter().find(|&request| is_same(self.run.graph.action(request), action))
-            {
+            if let Some(request) = self.find_request(action) {
                 self.step(code, request).await?;
             }
         }
@@ -271,7 +269,7 @@ impl Runner<'_> {
         for step in 0..random_steps {
             // Writes have the most arguments, so the data grows at first. The last quarter is for the other kinds.
             let drawn = match random_actions {
-                RandomActions::Listed if step < random_steps - random_steps / 4 => rng.choice(self.requests()),
+                RandomActions::Listed if step < random_steps - random_steps / 4 => rng.choice(self.all_requests()),
                 RandomActions::Listed => self.draw_by_kind(&mut rng),
                 RandomActions::Generated => self.draw_generated(&mut rng),
             };
@@ -297,30 +295,6 @@ impl Runner<'_> {
             yield_to_tasks().await;
         }
         self.run.judge_panics()
-    }
-
-    /// Returns a random request. It draws the kind first, so a kind with many arguments is not favoured.
-    fn draw_by_kind(&mut self, rng: &mut Rng) -> Option<ActionId> {
-        let mut requests = self.requests();
-        let graph = &self.run.graph;
-        let mut kinds: Vec<_> = requests.iter().map(|&request| graph.kind(request)).collect();
-        kinds.sort_unstable();
-        kinds.dedup();
-
-        let kind = rng.choice(kinds)?;
-        requests.retain(|&request| graph.kind(request) == kind);
-        rng.choice(requests)
-    }
-
-    /// Returns a generated action that can be requested.
-    fn draw_generated(&mut self, rng: &mut Rng) -> Option<ActionId> {
-        for _ in 0..MAX_DRAWS {
-            let offered = self.offer_generated(|generator, state| generator::draw(generator, state, rng.u64(..)));
-            if offered.is_some_and(|action| self.requests().contains(&action)) {
-                return offered;
-            }
-        }
-        None
     }
 
     /// Takes steps whose loss a later recovery would notice, and then one that makes them durable.
@@ -351,54 +325,6 @@ impl Runner<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Returns the requests other than restarts, each with the states that a crash after it would lead to.
-    fn choices(&mut self, rng: &mut Rng) -> Vec<(ActionId, Window)> {
-        for _ in 0..GENERATED_CHOICES {
-            self.offer_generated(|generator, state| generator::draw(generator, state, rng.u64(..)));
-        }
-
-        let states = self.states();
-        let mut choices = Vec::new();
-        for request in self.requests() {
-            let graph = &mut self.run.graph;
-            if !self.recovery.is_restart(graph.action(request)) {
-                let next = |&state: &StateId| graph.edge_of(state, request).map_or(state, |edge| edge.to);
-                let after: Vec<_> = states.iter().map(next).collect();
-                choices.push((request, self.recovery.window(graph, after)));
-            }
-        }
-        choices
-    }
-
-    /// Adds an action of the link's generator to those that may be requested next, if there is one, and returns it.
-    fn offer_generated(
-        &mut self,
-        generate: impl FnOnce(&dyn Generator, &AnyState) -> Option<AnyAction>,
-    ) -> Option<ActionId> {
-        let Stepper { graph, candidates, .. } = &mut self.run;
-        let generator = graph.roles.generator.as_ref()?;
-        let action = generate(&**generator, graph.state(candidates.all[0].state))?;
-        let kind = kind_name(&graph.model, &action);
-        Some(graph.offer_generated(&candidates.states(), action, &kind))
-    }
-
-    fn requests(&mut self) -> Vec<ActionId> {
-        let mut requests = Vec::new();
-        let Stepper { graph, candidates, findings, .. } = &mut self.run;
-        if self.is_stopped {
-            return requests;
-        }
-
-        candidates.requests(graph, &mut requests);
-        if findings.follows_error {
-            // A refusal could not be told from a further error.
-            let is_forbidden =
-                |state, request| graph.edge_of(state, request).is_some_and(|edge| edge.status == Status::Forbidden);
-            requests.retain(|&request| candidates.all.iter().all(|candidate| !is_forbidden(candidate.state, request)));
-        }
-        requests
     }
 
     async fn step(&mut self, code: &mut dyn Any, request: ActionId) -> Result<(), Cause> {
@@ -540,7 +466,3 @@ impl Runner<'_> {
 
 /// Number of steps with which recovered code shows that it still works.
 const FURTHER_STEPS: usize = 2;
-/// Number of generated actions among which it chooses each of those, besides the listed ones.
-const GENERATED_CHOICES: usize = 8;
-/// Number of generated actions that cannot be requested, after which a walk ends.
-const MAX_DRAWS: usize = 64;

@@ -1,4 +1,4 @@
-//! The states of a lazy graph whose requests alone decide the state.
+//! The states of a lazy graph whose requests alone decide the state, unless it comes from a template.
 //!
 //! No state is looked up, so each gets a new ID. Only the two ends of the latest edge are kept.
 

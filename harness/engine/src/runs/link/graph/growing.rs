@@ -23,11 +23,14 @@ impl Graph {
         let first = self.edges.len() as EdgeId;
         let first_request = self.requests.len() as u32;
 
-        let mut actions = Vec::new();
-        let listed = self.add_listed(from, &mut actions);
+        let list = list_actions(&self.model, self.state(from));
+        let mut listed = list.actions();
+        let mut ids = Vec::new();
+        self.add_actions(&mut listed, &mut ids);
         let mut ignored = Vec::new();
-        for &id in &actions[listed] {
-            if let Some(next) = self.next_state(from, id) {
+        // The model gets its own action and not the stored one, since `==` may omit a field.
+        for (action, &id) in listed.into_iter().zip(&ids) {
+            if let Some(next) = successor(&self.model, self.state(from), action) {
                 let edge = self.transition(from, id, next);
                 self.add_edge(edge);
             } else {
@@ -38,8 +41,8 @@ impl Graph {
             }
         }
 
-        let forbidden = self.add_forbidden(from, &mut actions);
-        for &id in &actions[forbidden] {
+        let forbidden = self.add_forbidden(from, &mut ids);
+        for &id in &ids[forbidden] {
             self.add_edge(self.edge(from, id, from, Status::Forbidden));
         }
         for id in ignored {
@@ -48,10 +51,6 @@ impl Graph {
         let edges = self.assign_edges(from, first, first_request);
         self.nodes[from as usize].index = Index::of(self, from);
         edges
-    }
-
-    pub(super) fn next_state(&self, from: StateId, action: ActionId) -> Option<AnyState> {
-        successor(&self.model, self.state(from), self.action(action))
     }
 
     /// Gives a state the edges and the requests from these on.
@@ -135,20 +134,21 @@ impl Graph {
     /// Appends the IDs of the actions that the model lists in a state, and returns their places in `ids`.
     pub(super) fn add_listed(&mut self, state: StateId, ids: &mut Vec<ActionId>) -> Range<usize> {
         let listed = list_actions(&self.model, self.state(state));
-        self.add_actions(listed.actions(), ids)
+        self.add_actions(&mut listed.actions(), ids)
     }
 
     /// Does the same for the actions that the driver tries there unless the model enables them.
     pub(super) fn add_forbidden(&mut self, state: StateId, ids: &mut Vec<ActionId>) -> Range<usize> {
         let forbidden = self.roles.forbidden_in(self.state(state));
-        self.add_actions(forbidden.iter().map(ActionRef::from).collect(), ids)
+        self.add_actions(&mut forbidden.iter().map(ActionRef::from).collect::<Vec<_>>(), ids)
     }
 
-    fn add_actions(&mut self, mut actions: Vec<ActionRef<'_>>, ids: &mut Vec<ActionId>) -> Range<usize> {
-        self.order.apply(&mut actions);
+    /// Puts some actions into the graph's order, appends their IDs, and returns their places in `ids`.
+    fn add_actions(&mut self, actions: &mut [ActionRef<'_>], ids: &mut Vec<ActionId>) -> Range<usize> {
+        self.order.apply(actions);
         let start = ids.len();
         ids.reserve(actions.len());
-        for action in actions {
+        for &action in &*actions {
             ids.push(self.add_action(action, ids.last().copied()));
         }
         start..ids.len()
@@ -204,7 +204,7 @@ fn note_kind(kind: &mut Kind, usage: Usage, transition: Option<&Edge>) {
 }
 
 /// An action in a `Distinct`. Actions need not implement `Hash`, so they are found by their `Debug` text.
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) struct Unhashed(pub(super) AnyAction);
 
 impl Hash for Unhashed {

@@ -8,6 +8,7 @@ use crate::runs::link::candidates::MAX_CANDIDATES;
 use crate::runs::link::panics;
 use crate::runs::link::roles::Role;
 use foldhash::quality::FixedState;
+use proofmark_check::internal::successor;
 use proofmark_check::{AnyAction, AnyState};
 use proofmark_vocabulary::Model;
 use std::borrow::Cow;
@@ -64,6 +65,21 @@ impl RunGraph<'_> {
 
     pub(in crate::runs::link) fn is_lazy(&self) -> bool {
         self.growth.is_lazy
+    }
+
+    /// Forgets all offers. These states get all their edges now, and the others once they are expanded. The graph must
+    /// come from a template.
+    pub(in crate::runs::link) fn end_laziness(&mut self, states: &[StateId]) {
+        let graph = self.own();
+        debug_assert!(graph.chain.is_none(), "a chain has dropped its earlier states");
+        if !std::mem::take(&mut graph.growth.is_lazy) {
+            return;
+        }
+        for node in graph.nodes.iter_mut().filter(|node| node.is_inside) {
+            node.edges = None;
+            node.requests = 0..0;
+        }
+        graph.with_internal_steps(states);
     }
 
     /// Lists the actions in these states.
@@ -295,6 +311,10 @@ impl Graph {
             None if is_listed && self.usage(action).is_tried_if_ignored => Answer::Stays(Status::Ignored),
             None => Answer::Disabled,
         }
+    }
+
+    fn next_state(&self, from: StateId, action: ActionId) -> Option<AnyState> {
+        successor(&self.model, self.state(from), self.action(action).into())
     }
 
     fn add_if_enabled(&mut self, from: StateId, action: ActionId) {
